@@ -121,7 +121,7 @@ impl<'a> Writer<'a> {
                         None if self.spec.lists_machines => phrase("Install", ""),
                         None => phrase("Create", ""),
                     };
-                    let zone = Some(new.zone.as_str()).filter(|_| !self.spec.lists_machines);
+                    let zone = (!self.spec.lists_machines).then_some(new.zone.as_str());
                     self.add(planned, phrase, Some((&new.node, zone)));
                 }
             }

@@ -90,7 +90,11 @@ impl Sandbox {
         }
     }
 
-    #[allow(clippy::unused_async, reason = "only AWS waits")]
+    #[allow(
+        clippy::unused_async,
+        clippy::unused_async_trait_impl,
+        reason = "only AWS waits"
+    )]
     pub(crate) async fn inventory(&self) -> Result<Vec<Object>, Box<dyn Error>> {
         match self {
             #[cfg(feature = "aws")]

@@ -335,10 +335,7 @@ async fn delete_other_policies(aws: &Aws, name: &str, kept: &str) -> Result<()> 
         call.send(|| client.list_role_policies().role_name(name).send())
             .await,
     )?;
-    for policy_name in response
-        .map(|response| response.policy_names)
-        .unwrap_or_default()
-    {
+    for policy_name in response.map_or_default(|response| response.policy_names) {
         if policy_name != kept {
             delete_policy(aws, name, &policy_name).await?;
         }

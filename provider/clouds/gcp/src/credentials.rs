@@ -1,6 +1,7 @@
 //! Finds credentials in the order of the `hashicorp/google` provider.
 
 use std::fmt::Display;
+use std::future::ready;
 
 use clouds::gcp::GcpSettings;
 use clouds::{Error, Result};
@@ -170,18 +171,15 @@ impl AccessToken {
 }
 
 impl CredentialsProvider for AccessToken {
-    async fn headers(
+    fn headers(
         &self,
         _: Extensions,
-    ) -> std::result::Result<CacheableResource<HeaderMap>, CredentialsError> {
-        Ok(CacheableResource::New {
+    ) -> impl Future<Output = std::result::Result<CacheableResource<HeaderMap>, CredentialsError>>
+    {
+        ready(Ok(CacheableResource::New {
             entity_tag: EntityTag::new(),
             data: HeaderMap::from_iter([(AUTHORIZATION, self.0.clone())]),
-        })
-    }
-
-    async fn universe_domain(&self) -> Option<String> {
-        None
+        }))
     }
 }
 
@@ -204,8 +202,8 @@ impl CredentialsProvider for QuotaProject {
         Ok(headers)
     }
 
-    async fn universe_domain(&self) -> Option<String> {
-        self.source.universe_domain().await
+    async fn try_universe_domain(&self) -> std::result::Result<Option<String>, CredentialsError> {
+        self.source.try_universe_domain().await
     }
 }
 

@@ -15,7 +15,7 @@ pub(super) use self::cloud::check_bucket_name;
 pub(super) use self::config::{check_protection, validate};
 use super::model::BackupModel;
 use super::state::{bucket_cloud, member_id, replacement_key};
-use crate::ownership::{READY, ReplacementKey};
+use crate::ownership::{self, READY, ReplacementKey};
 use crate::provider_data::ProviderData;
 use crate::tags::check_all;
 
@@ -110,6 +110,16 @@ pub(super) fn update(
         cx.warn(warning);
     }
     Ok(())
+}
+
+/// Plans the deletion of a backup store.
+pub(super) fn destroy(
+    cx: &PlanContext<ProviderData>,
+    prior: &BackupModel,
+) -> Result<ReplacementKey, Diagnostics> {
+    check_protection(prior)?;
+    ownership::plan_destroy(cx, ResourceKind::Backup, prior.id.require("id")?)?;
+    Ok(ReplacementKey::default())
 }
 
 /// Sets the computed attributes to their values after the apply.

@@ -20,7 +20,7 @@ use super::state::{region_id, replacement_key};
 use crate::cidr;
 use crate::firewall::ANYWHERE;
 use crate::ids::RegionId;
-use crate::ownership::{READY, ReplacementKey};
+use crate::ownership::{self, READY, ReplacementKey};
 use crate::provider_data::ProviderData;
 use crate::tags::check_all;
 use crate::values::{same_elements, strings};
@@ -225,6 +225,18 @@ pub(super) async fn update(
         plan.public_subnet_ids = Value::unknown();
     }
     Ok(())
+}
+
+/// Plans the deletion of a region.
+pub(super) fn destroy(
+    cx: &PlanContext<ProviderData>,
+    prior: &RegionModel,
+) -> Result<ReplacementKey, Diagnostics> {
+    cx.provider_data
+        .safeguards
+        .require_global_services("delete a region")?;
+    ownership::plan_destroy(cx, ResourceKind::Region, prior.id.require("id")?)?;
+    Ok(ReplacementKey::default())
 }
 
 /// Sets the computed attributes to their values after the apply.

@@ -178,7 +178,7 @@ fn tls_only(partition: &str, bucket: &str) -> Value {
 
 /// Returns a policy with the managed statement, and with those of others that only deny.
 fn corrected(existing: Option<&Value>, partition: &str, bucket: &str) -> Value {
-    let mut kept = existing.map(statements).unwrap_or_default().to_vec();
+    let mut kept = existing.map_or_default(statements).to_vec();
     kept.retain(|statement| !is_grant(statement) && statement["Sid"] != TLS_ONLY);
     kept.push(tls_only(partition, bucket));
     let mut policy = existing

@@ -41,8 +41,7 @@ pub(crate) fn machine_with(instance: &Instance, more: &Tags) -> Option<Machine> 
         index: tags.get(tags::INDEX)?.parse().ok()?,
         machine_type: instance
             .instance_type()
-            .map(|kind| kind.as_str().to_owned())
-            .unwrap_or_default(),
+            .map_or_default(|kind| kind.as_str().to_owned()),
         zone: instance
             .placement()
             .and_then(|place| place.availability_zone())

@@ -47,8 +47,7 @@ pub(crate) async fn machine_type(aws: &Aws, name: &str) -> Result<Option<Machine
 fn from_instance_type(name: &str, info: &InstanceTypeInfo, zones: Vec<String>) -> MachineType {
     let architectures = info
         .processor_info()
-        .map(ProcessorInfo::supported_architectures)
-        .unwrap_or_default();
+        .map_or_default(ProcessorInfo::supported_architectures);
     let arm = architectures.contains(&ArchitectureType::Arm64);
     MachineType {
         name: name.to_owned(),

@@ -71,16 +71,13 @@ pub(crate) async fn describe(
     {
         drift.push("the API load balancer has no listener or target group for a port".to_owned());
     }
-    let talos = api
-        .map(|group| security_group::allowed_cidrs(group, TALOS_API_PORT))
-        .unwrap_or_default();
+    let talos = api.map_or_default(|group| security_group::allowed_cidrs(group, TALOS_API_PORT));
     Ok(ClusterState {
         anchor_id: anchor.id.clone(),
         api_firewall_id: api_id.to_owned(),
         api_load_balancer_id: balancer
             .as_ref()
-            .map(load_balancer::arn_of)
-            .unwrap_or_default()
+            .map_or_default(load_balancer::arn_of)
             .to_owned(),
         public_api: balancer.as_ref().map(load_balancer::is_public),
         api_address: balancer
@@ -98,10 +95,9 @@ pub(crate) async fn describe(
             .map(str::to_owned)
             .collect(),
         kubernetes_api_allowed_cidrs: api
-            .map(|group| security_group::allowed_cidrs(group, KUBERNETES_API_PORT))
-            .unwrap_or_default(),
+            .map_or_default(|group| security_group::allowed_cidrs(group, KUBERNETES_API_PORT)),
         talos_api_allowed_cidrs: talos,
-        firewall_rules: nodes.map(extra_rules).unwrap_or_default(),
+        firewall_rules: nodes.map_or_default(extra_rules),
         allows_ingress: nodes.is_some_and(|nodes| {
             security_group::rules(nodes)
                 .iter()

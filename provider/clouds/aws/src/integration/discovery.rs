@@ -74,9 +74,7 @@ pub(super) fn untagged_subnets(
         }
         let needs_tags = |id: &String| {
             let subnet = all.iter().find(|subnet| subnet.subnet_id() == Some(id));
-            let existing = subnet
-                .map(|subnet| tags::from_ec2(subnet.tags()))
-                .unwrap_or_default();
+            let existing = subnet.map_or_default(|subnet| tags::from_ec2(subnet.tags()));
             // Every cluster can use a subnet without a cluster tag. Adding the first such tag would
             // hide it from other clusters.
             let is_for_all = region.in_existing_network

@@ -91,8 +91,7 @@ pub(crate) async fn ensure_anchor(
 /// Returns the IDs of subnets in a tag of the anchor.
 fn subnet_ids<'t>(tags: &'t Tags, key: &str) -> Vec<&'t str> {
     tags.get(key)
-        .map(|ids| ids.split(SEPARATOR).collect())
-        .unwrap_or_default()
+        .map_or_default(|ids| ids.split(SEPARATOR).collect())
 }
 
 /// Returns the subnets that a region uses, sorted by zone. Fails if one no longer exists.

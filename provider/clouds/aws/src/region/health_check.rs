@@ -162,8 +162,7 @@ async fn read_tags(aws: &Aws, id: &str, object: &str) -> Result<Tags> {
         .await?;
     let tags = answer
         .resource_tag_set()
-        .map(aws_sdk_route53::types::ResourceTagSet::tags)
-        .unwrap_or_default();
+        .map_or_default(aws_sdk_route53::types::ResourceTagSet::tags);
     Ok(tags
         .iter()
         .map(|tag| {

@@ -111,9 +111,6 @@ pub(crate) async fn dns_zone(aws: &Aws, zone: &str) -> Result<DnsZone> {
         .await?;
     Ok(DnsZone {
         id,
-        name_servers: answer
-            .delegation_set
-            .map(|set| set.name_servers)
-            .unwrap_or_default(),
+        name_servers: answer.delegation_set.map_or_default(|set| set.name_servers),
     })
 }

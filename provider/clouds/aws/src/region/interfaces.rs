@@ -73,9 +73,8 @@ fn describe(interfaces: &[NetworkInterface]) -> Option<String> {
             let instance = interface
                 .attachment()
                 .and_then(|attachment| attachment.instance_id());
-            let instance = instance
-                .map(|instance| format!(", on instance `{instance}`"))
-                .unwrap_or_default();
+            let instance =
+                instance.map_or_default(|instance| format!(", on instance `{instance}`"));
             format!("`{id}` ({description}, of `{owner}`{instance})")
         })
         .collect();

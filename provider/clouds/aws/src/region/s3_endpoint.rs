@@ -49,8 +49,7 @@ pub(crate) async fn list(aws: &Aws, anchor: &AnchorResource) -> Result<Vec<VpcEn
 fn state(endpoint: &VpcEndpoint) -> String {
     endpoint
         .state()
-        .map(|state| state.as_str().to_ascii_lowercase())
-        .unwrap_or_default()
+        .map_or_default(|state| state.as_str().to_ascii_lowercase())
 }
 
 /// Returns the endpoint that serves the region.

@@ -142,14 +142,14 @@ pub(crate) async fn describe(
         }
     }
     let address = balancer.as_ref().and_then(|balancer| balancer.dns_name());
-    let (dns, dns_drift) = dns.map(|dns| dns.describe(address)).unwrap_or_default();
+    let (dns, dns_drift) = dns.map_or_default(|dns| dns.describe(address));
     drift.extend(dns_drift);
     let group_id = group
         .as_ref()
         .and_then(|group| group.group_id())
         .unwrap_or_default();
     let ingress = balancer.as_ref().map(|balancer| IngressState {
-        allowed_cidrs: group.as_ref().map(allowed_cidrs).unwrap_or_default(),
+        allowed_cidrs: group.as_ref().map_or_default(allowed_cidrs),
         proxy_protocol: proxy_protocol.contains(&Some(true)),
         ..ingress::state(balancer, group_id, &arns)
     });

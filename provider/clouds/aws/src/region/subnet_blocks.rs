@@ -17,10 +17,7 @@ fn blocks(network: Ipv4Net) -> Vec<Ipv4Net> {
     let prefix = (network.prefix_len() + 4)
         .min(MAX_PREFIX)
         .max(network.prefix_len());
-    network
-        .subnets(prefix)
-        .map(Iterator::collect)
-        .unwrap_or_default()
+    network.subnets(prefix).map_or_default(Iterator::collect)
 }
 
 /// Assigns the first free block to each zone without a subnet. Returns `None` if the network has no
@@ -46,10 +43,7 @@ pub(crate) fn assign_public(
     let prefix = (network.prefix_len() + 8)
         .min(MAX_PUBLIC_PREFIX)
         .max(network.prefix_len());
-    let mut blocks: Vec<Ipv4Net> = network
-        .subnets(prefix)
-        .map(Iterator::collect)
-        .unwrap_or_default();
+    let mut blocks: Vec<Ipv4Net> = network.subnets(prefix).map_or_default(Iterator::collect);
     blocks.reverse();
     assign_from(&blocks, existing, zones, others)
 }

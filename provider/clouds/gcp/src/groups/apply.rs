@@ -63,8 +63,7 @@ async fn template(
     let architecture = cloud
         .machine_type(&machine.machine_type)
         .await?
-        .map(|it| it.architecture)
-        .unwrap_or_default();
+        .map_or_default(|it| it.architecture);
     let tags = [
         (GROUP, group),
         (REVISION, &spec.revision),

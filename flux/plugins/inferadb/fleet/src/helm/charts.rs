@@ -103,7 +103,7 @@ impl Charts {
         is_usable: fn(&Tree, Option<&str>) -> bool,
     ) -> Result<Option<Arc<Tree>>> {
         for Candidate { path, is_download } in candidates {
-            let version = Some(version).filter(|_| !is_download);
+            let version = (!is_download).then_some(version);
             if let Some(chart) = self
                 .read(path.clone())?
                 .filter(|chart| is_usable(chart, version))

@@ -63,9 +63,7 @@ fn is_managed(rule: &ReplicationRule) -> bool {
 
 /// Returns the rules that others have set.
 pub(crate) fn unmanaged(existing: Option<&ReplicationConfiguration>) -> Vec<ReplicationRule> {
-    let rules = existing
-        .map(ReplicationConfiguration::rules)
-        .unwrap_or_default();
+    let rules = existing.map_or_default(ReplicationConfiguration::rules);
     rules
         .iter()
         .filter(|rule| !is_managed(rule))

@@ -231,8 +231,7 @@ fn machine(instance: &Instance, tags: &Tags) -> GroupMachine {
         pool: tags.get(tags::POOL).cloned().unwrap_or_default(),
         machine_type: instance
             .instance_type()
-            .map(|kind| kind.as_str().to_owned())
-            .unwrap_or_default(),
+            .map_or_default(|kind| kind.as_str().to_owned()),
         revision: tags.get(group_tags::REVISION).cloned().unwrap_or_default(),
         private_ip: instance
             .private_ip_address()
@@ -267,8 +266,7 @@ pub(super) fn describe(
     let policy = group.mixed_instances_policy();
     let overrides = policy
         .and_then(|policy| policy.launch_template())
-        .map(types::LaunchTemplate::overrides)
-        .unwrap_or_default();
+        .map_or_default(types::LaunchTemplate::overrides);
     let distribution = policy.and_then(|policy| policy.instances_distribution());
     let spot = distribution
         .filter(|it| it.on_demand_percentage_above_base_capacity() == Some(0))

@@ -143,9 +143,7 @@ async fn update_tags(aws: &Aws, id: &str, desired: &Tags) -> Result<()> {
         .iter()
         .find(|template| template.launch_template_id() == Some(id));
     let (set, removed) = tags::difference(
-        &existing
-            .map(|template| tags::from_ec2(template.tags()))
-            .unwrap_or_default(),
+        &existing.map_or_default(|template| tags::from_ec2(template.tags())),
         desired,
     );
     tags::delete_ec2_tags(aws, &[id.to_owned()], &removed).await?;

@@ -1,6 +1,11 @@
 //! A provider without a backend, with the corner cases of Terraform's values and plans. The tests
 //! also build it outside of the workspace, so it uses only the framework, Tokio and `serde_json`.
 
+#![expect(
+    clippy::unused_async_trait_impl,
+    reason = "it has no backend to wait for, but must use `async fn` as real providers do"
+)]
+
 mod account;
 mod functions;
 mod values;

@@ -1,6 +1,11 @@
 //! The provider that the tests start. It keeps notes in a directory, and misbehaves on request: see
 //! `note.rs`.
 
+#![expect(
+    clippy::unused_async_trait_impl,
+    reason = "it has no backend to wait for, but must use `async fn` as real providers do"
+)]
+
 mod draft;
 mod model;
 mod note;

@@ -332,7 +332,7 @@ fn decode_value(node: &Node, kind: &Type, path: &str) -> Result<Option<Value>, W
                     ))
                 })
                 .collect();
-            Some(Value::Array(strings?)).filter(|_| !items.is_empty())
+            (!items.is_empty()).then_some(Value::Array(strings?))
         }
         StringMap => {
             let Kind::Map(entries) = &node.kind else {
@@ -354,7 +354,7 @@ fn decode_value(node: &Node, kind: &Type, path: &str) -> Result<Option<Value>, W
                 .iter()
                 .map(|item| Ok(Value::Object(decode(item, fields, path)?)))
                 .collect();
-            Some(Value::Array(structs?)).filter(|_| !items.is_empty())
+            (!items.is_empty()).then_some(Value::Array(structs?))
         }
     })
 }
