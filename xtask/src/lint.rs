@@ -8,7 +8,7 @@ use crate::cargo::Build;
 use crate::generate::protobuf;
 use crate::report::Report;
 use crate::workspace::files;
-use crate::{docs, links, messages, preflight, site};
+use crate::{docs, freeze, links, messages, preflight, site};
 
 type Check = fn(&Shell) -> Result<()>;
 
@@ -27,6 +27,7 @@ const LINTERS: &[(&str, &[&str], Check)] = &[
     ("site", site::TOOLS, site::build),
     ("cargo-deny", &["cargo-deny"], dependencies),
     ("cargo-machete", &["cargo-machete"], unused_dependencies),
+    ("frozen folders", &[], freeze::check_unchanged),
     ("clippy", &[], clippy),
     ("protobuf code", &[], protobuf::check),
     ("provider documentation", docs::TOOLS, docs::check),

@@ -9,6 +9,7 @@
 mod cargo;
 mod docs;
 mod flux;
+mod freeze;
 mod generate;
 mod links;
 mod lint;
@@ -65,6 +66,8 @@ enum Task {
     },
     /// Change the version of a component in versions.yaml and wherever it is used
     SetVersion(versions::Args),
+    /// Add what a commit's programs store to acceptance-tests/stored, as the next format
+    Freeze(freeze::Args),
     /// Build, package and publish the provider and the Flux plugin
     Release(release::Args),
 }
@@ -95,6 +98,7 @@ fn run(task: Task) -> anyhow::Result<()> {
         Task::Flux(args) => flux::run(&sh, &args),
         Task::Preflight { profile } => preflight::memory(&sh, profile),
         Task::SetVersion(args) => versions::run(&sh, args),
+        Task::Freeze(args) => freeze::run(&sh, args),
         Task::Release(args) => release::run(&sh, args),
     }
 }

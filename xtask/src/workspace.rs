@@ -6,10 +6,12 @@ use anyhow::Result;
 use xshell::{Shell, cmd};
 
 /// Returns the regular files that Git tracks or would add, and that match one of these pathspecs.
+/// Leaves out the frozen folders, which no linter may ask to change.
 pub(crate) fn files(sh: &Shell, patterns: &[&str]) -> Result<Vec<String>> {
+    let frozen = ":!acceptance-tests/stored/format-*";
     let listed = cmd!(
         sh,
-        "git ls-files -z --cached --others --exclude-standard -- {patterns...}"
+        "git ls-files -z --cached --others --exclude-standard -- {patterns...} {frozen}"
     )
     .read()?;
     let is_file = |path: &&str| {

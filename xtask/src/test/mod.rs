@@ -90,23 +90,29 @@ fn coverage(tier: Tier, included: usize, Inventory { build, tests }: &Inventory)
     let subject = match tier {
         Tier::Test => "`make test` has",
         Tier::Ci => "CI has",
-        Tier::All => "`make test-all` has",
+        Tier::All | Tier::OnRequest => "`make test-all` has",
     };
     let total = match build {
         Build::WithoutSdks => format!("more than {}", tests.len()),
         Build::Full => tests.len().to_string(),
     };
     let mut lines = vec![format!(
-        "{subject} {included} of {total} Rust tests. {} run only in `make test-database` or \
-         `make test-vms`.",
-        tests.iter().filter(|test| suite_of(test).is_none()).count()
+        "{subject} {included} of {total} Rust tests. {} run only in `make test-database`, \
+         `make test-vms` or `cargo xtask freeze`.",
+        tests
+            .iter()
+            .filter(|test| suite_of(test).is_none() || test.needs("freeze"))
+            .count()
     )];
     match tier {
         Tier::Test => lines.push("`make test-all` adds these suites:".to_owned()),
         Tier::Ci => lines.push("`make test-all` adds the rest of these suites:".to_owned()),
-        Tier::All => {}
+        Tier::All | Tier::OnRequest => {}
     }
-    for suite in SUITES.iter().filter(|suite| suite.tier > tier) {
+    for suite in SUITES
+        .iter()
+        .filter(|suite| suite.tier > tier && suite.tier <= Tier::All)
+    {
         lines.push(format!("  {:<20}{}", suite.name, suite.description));
     }
     lines.join("\n")

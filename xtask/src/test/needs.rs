@@ -25,7 +25,7 @@ pub(super) const BASIC_TOOLS: &[&str] = &[
 pub(super) const ORACLES: &[&str] = &["machinery", "flux-oracle"];
 
 /// The needs that are no tools of `tools.yaml`, with the tools that they include.
-const OTHER_NEEDS: [(&str, &[&str]); 10] = [
+const OTHER_NEEDS: [(&str, &[&str]); 11] = [
     ("aws", &["python3"]),
     ("ceph", &[]),
     ("dns", &[]),
@@ -42,6 +42,7 @@ const OTHER_NEEDS: [(&str, &[&str]); 10] = [
             "versitygw",
         ],
     ),
+    ("freeze", &[]),
     ("gcp", &["google-discovery"]),
     (
         "pods",

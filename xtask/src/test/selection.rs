@@ -73,7 +73,7 @@ impl Shard {
 }
 
 impl Selection {
-    pub(super) fn of(suites: &[&str], pattern: &str) -> Self {
+    pub(crate) fn of(suites: &[&str], pattern: &str) -> Self {
         Self {
             suite: suites.iter().map(|name| (*name).to_owned()).collect(),
             patterns: vec![pattern.to_owned()],
@@ -83,14 +83,16 @@ impl Selection {
 
     /// Returns the tier that this run completes, unless it has only some suites or tests.
     pub(super) fn tier(&self) -> Option<Tier> {
-        if !self.patterns.is_empty() || !self.suite.is_empty() {
-            None
-        } else if self.all {
-            Some(Tier::All)
+        (self.patterns.is_empty() && self.suite.is_empty()).then(|| self.widest_tier())
+    }
+
+    fn widest_tier(&self) -> Tier {
+        if self.all {
+            Tier::All
         } else if self.ci {
-            Some(Tier::Ci)
+            Tier::Ci
         } else {
-            Some(Tier::Test)
+            Tier::Test
         }
     }
 
@@ -108,7 +110,7 @@ impl Selection {
     /// Whether it has the whole suite, and not only the tests of promises.
     pub(super) fn has_whole(&self, suite: &Suite) -> bool {
         if self.suite.is_empty() {
-            self.all || suite.tier <= if self.ci { Tier::Ci } else { Tier::Test }
+            suite.tier <= self.widest_tier()
         } else {
             self.suite.iter().any(|name| name == suite.name)
         }

@@ -18,6 +18,8 @@ pub(super) enum Tier {
     Ci,
     /// `make test-all`
     All,
+    /// A task of its own, such as `cargo xtask freeze`
+    OnRequest,
 }
 
 pub(super) struct Suite {
@@ -225,6 +227,12 @@ pub(super) const SUITES: &[Suite] = &[
         description: "every kill point, whole environments and rarer scenarios",
         content: Content::RustTests,
     },
+    Suite {
+        name: "freeze",
+        tier: Tier::OnRequest,
+        description: "writes a folder of acceptance-tests/stored",
+        content: Content::RustTests,
+    },
 ];
 
 /// The suite for each need, the most expensive need first.
@@ -256,6 +264,8 @@ pub(super) fn suite_of(test: &Test) -> Option<&'static str> {
     let further: Vec<&str> = needs.filter(|need| !BASIC_TOOLS.contains(need)).collect();
     if test.needs("foundationdb") || test.needs("qemu") {
         None
+    } else if test.needs("freeze") {
+        Some("freeze")
     } else if test.name.contains("model_traces::") {
         Some("model-traces")
     } else if test.declaration.is_slow() {
@@ -312,6 +322,7 @@ mod tests {
             ("slow, needs terraform", Some("slow")),
             ("slow, needs foundationdb", None),
             ("needs terraform, qemu", None),
+            ("slow, needs freeze, aws", Some("freeze")),
         ] {
             let declaration = Declaration::parse(text, |_| true).unwrap();
             assert_eq!(
@@ -330,6 +341,7 @@ mod tests {
         let by_table = SUITE_BY_NEED.iter().map(|(_, suite)| *suite);
         let assigned = by_table.chain([
             "exhaustive",
+            "freeze",
             "go-oracles",
             "main",
             "model-traces",

@@ -24,6 +24,7 @@ pub mod process;
 pub mod random;
 pub mod resources;
 pub mod settings;
+pub mod stored;
 mod terminal;
 pub mod versions;
 
