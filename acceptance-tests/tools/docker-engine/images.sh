@@ -36,7 +36,9 @@ add_program() { # IMAGE PACKAGE PROGRAM
         return 1
     fi
     grep -oE '/[^ ]+\.so[^ ]*' <<<"$libraries" | while read -r library; do
-        local target=${library#"$unpacked"}
+        # The image has no cache of the loader, so it finds libraries only in its default folders, not in one such as /opt/gcc/lib.
+        local target=/usr/$folder/${library##*/}
+        [[ $library != */ld-linux* ]] || target=$library
         mkdir -p "$root$(dirname "$target")"
         cp -L "$library" "$root$target"
     done
