@@ -32,4 +32,14 @@ resource "aws_iam_role_policy" "oauth_secret" {
       Resource = "arn:aws:secretsmanager:${var.aws_region}:*:secret:${var.oauth_secret}-??????"
     }]
   })
+
+  lifecycle {
+    # An existing policy keeps its name, because another name replaces the policy.
+    ignore_changes = [name]
+  }
+}
+
+moved {
+  from = aws_iam_role_policy.auth_key
+  to   = aws_iam_role_policy.oauth_secret
 }

@@ -23,6 +23,11 @@ resource "google_project_iam_member" "oauth_secret" {
   }
 }
 
+moved {
+  from = google_project_iam_member.auth_key
+  to   = google_project_iam_member.oauth_secret
+}
+
 # Direct connections, and the peer relay. That forwards only for devices that the tailnet's policy names.
 resource "google_compute_firewall" "this" {
   name          = "${var.name}-router"

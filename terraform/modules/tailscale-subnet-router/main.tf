@@ -81,6 +81,16 @@ resource "aws_iam_role_policy" "oauth_secret" {
       Resource = "arn:aws:secretsmanager:*:*:secret:${var.oauth_secret}-??????"
     }]
   })
+
+  lifecycle {
+    # An existing policy keeps its name, because another name replaces the policy.
+    ignore_changes = [name]
+  }
+}
+
+moved {
+  from = aws_iam_role_policy.auth_key
+  to   = aws_iam_role_policy.oauth_secret
 }
 
 resource "aws_iam_instance_profile" "this" {
