@@ -1,6 +1,9 @@
 # yaml-language-server: $schema=schema.json
 # After a change, run `flux inferadb init staging` and commit the result.
 
+# Format of this file. `flux inferadb upgrade` changes it.
+format: 3
+
 # What the environment is for. Choose it before `bootstrap`.
 profile: staging
 

@@ -1,5 +1,6 @@
 # The environment's file as this region runs it. Its cluster's folder is generated from these values.
 # Only `flux inferadb apply` changes them, except for the image tags.
+format: 3
 profile: trial
 release: local
 components: [monitoring, policies, rate-limits, foundationdb, inferadb]

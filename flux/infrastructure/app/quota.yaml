@@ -21,4 +21,5 @@ spec:
   limits:
     - type: Container
       defaultRequest: { cpu: 10m, memory: 64Mi }
-      default: { memory: 2Gi }
+      default:
+        memory: ${APP_CONTAINER_MEMORY}

@@ -7,21 +7,27 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
 use clouds::ProviderType;
+use inferadb_fleet::repository::tree::Tree;
 use serde::{Deserialize, Serialize};
-use serde_json::json;
+use serde_json::{Value as Json, json};
 
 use crate::deployed::{self, invalid};
 use crate::environment::Environment;
 use crate::error::Result;
+use crate::generated_file::source_of;
 use crate::homes::Bucket;
-use crate::names::{DATABASE_LAYER, INFERADB_LAYER};
+use crate::names::{CLUSTER_SETTINGS, DATABASE_LAYER, INFERADB_LAYER, ROLE_SETTINGS};
 use crate::settings::{Home, Profile, Region};
-use crate::yaml_edit;
+use crate::{migration, yaml_edit};
 
 /// A cluster as its region has deployed it.
-// Unknown keys are ignored, because a region can run a newer release than the plugin.
+// A region can run another release than the plugin. So unknown keys are ignored, and a new key
+// needs a default or a new format.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 pub struct ClusterFile {
+    /// The format of its region's deployed values.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    format: Option<u32>,
     /// The short name, such as `prod-nyc1`.
     pub name: String,
     /// The environment, such as `production`.
@@ -51,12 +57,14 @@ pub struct ClusterFile {
     /// The environment's domain.
     pub domain: Option<String>,
     /// Whether it is in production, and tells no person about an outage.
+    #[serde(default)]
     pub pages_nobody: bool,
     /// FoundationDB, if the cluster runs it.
     pub database: Option<Database>,
     /// InferaDB's services, if the cluster runs them.
     pub inferadb: Option<Services>,
     /// The user's apps, by name.
+    #[serde(default)]
     pub apps: BTreeMap<String, App>,
 }
 
@@ -75,8 +83,10 @@ pub struct Services {
     /// Their name within the domain.
     pub dns_record: String,
     /// Whether every client trusts the issuer of their certificate.
+    #[serde(default)]
     pub has_public_issuer: bool,
     /// The images that the cluster verifies while it is a standby.
+    #[serde(default)]
     pub verified_images: Vec<String>,
 }
 
@@ -84,8 +94,10 @@ pub struct Services {
 #[derive(Clone, Debug, Deserialize, Serialize)]
 pub struct App {
     /// Its host names.
+    #[serde(default)]
     pub hosts: Vec<String>,
     /// Whether it uses the database.
+    #[serde(default)]
     pub database: bool,
     /// The path of its health check.
     pub health: Option<String>,
@@ -121,6 +133,7 @@ impl ClusterFile {
         });
         let is_on_google = region.cloud == ProviderType::Gcp;
         Self {
+            format: settings.format.and_then(migration::key_for),
             name: environment.cluster_name(region),
             environment: environment.name().to_owned(),
             region: region.name.clone(),
@@ -144,27 +157,49 @@ impl ClusterFile {
 
     /// Reads the text of the file at `path`.
     pub fn parse(path: &str, text: &str) -> Result<Self> {
-        let file: Self = deployed::parse(path, text)?;
-        if file.profile.is_on_cloud() && (file.home.is_none() || file.home_region.is_none()) {
+        deployed::parse::<Self>(path, text)?.checked(path)
+    }
+
+    /// Returns what the file would say, for a cluster's folder that lacks it. Returns `None` if the
+    /// folder is not that of an environment.
+    pub fn derive(tree: &Tree, folder: &str) -> Result<Option<Self>> {
+        let path = format!("{folder}/{CLUSTER_SETTINGS}");
+        let text = tree.text(&path).unwrap_or_default();
+        let Some(name) = source_of(&text) else {
+            // Flux does not need this file, so it can be missing from a running cluster.
+            let has_role = tree.has_file(&format!("{folder}/{ROLE_SETTINGS}"));
+            let missing = deployed::missing(&format!("{folder}/{}", Self::NAME));
+            return if has_role { Err(missing) } else { Ok(None) };
+        };
+        let settings: Json = deployed::parse(&path, &text)?;
+        let region = settings["data"]["REGION"].as_str();
+        let region = region.ok_or_else(|| invalid(&path, "it lacks `REGION`"))?;
+        let environment = Environment::of_region(tree, name, region)?;
+        let file = Self::new(&environment, environment.region(region)?);
+        file.checked(&path).map(Some)
+    }
+
+    fn checked(self, path: &str) -> Result<Self> {
+        if self.profile.is_on_cloud() && (self.home.is_none() || self.home_region.is_none()) {
             return Err(invalid(path, "it lacks `home` or `home_region`"));
         }
         // These values become arguments of programs and names of files.
         let names = [
-            &file.name,
-            &file.environment,
-            &file.region,
-            &file.provider_region,
+            &self.name,
+            &self.environment,
+            &self.region,
+            &self.provider_region,
         ];
         let is_name = |value: &str| {
             value.starts_with(|c: char| c.is_ascii_alphanumeric())
                 && value.chars().all(|c| c.is_ascii_alphanumeric() || c == '-')
         };
-        for name in names.into_iter().chain(&file.home_region) {
+        for name in names.into_iter().chain(&self.home_region) {
             if !is_name(name) {
                 return Err(invalid(path, &format!("`{name}` is not a name")));
             }
         }
-        Ok(file)
+        Ok(self)
     }
 
     pub(crate) fn text(&self) -> String {

@@ -13,8 +13,9 @@ use serde_json::{Value as Json, json};
 use crate::changes::DeployedValues;
 use crate::error::{EnvironmentError, Result};
 use crate::generated_file::source_of;
+use crate::names::CLUSTER_SETTINGS;
 use crate::settings::{Region, Settings};
-use crate::{user_patches, yaml_edit};
+use crate::{migration, user_patches, yaml_edit};
 
 #[derive(Clone, Debug)]
 pub(crate) struct Deployed {
@@ -28,6 +29,7 @@ pub(crate) struct Deployed {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Roles {
+    pub(crate) format: Option<u32>,
     pub(crate) active_region: String,
     /// The images that the active region verified while it was a standby.
     #[serde(default)]
@@ -36,7 +38,9 @@ pub(crate) struct Roles {
 
 impl Roles {
     pub(crate) fn text(&self) -> String {
-        let mut text = "# The region whose database accepts writes. Only `flux inferadb failover` changes it.\n".to_owned();
+        let format = self.format.map(|format| format!("format: {format}\n"));
+        let mut text = format.unwrap_or_default();
+        text += "# The region whose database accepts writes. Only `flux inferadb failover` changes it.\n";
         text += &yaml_edit::entry("active_region", &json!(self.active_region), 0);
         if !self.held_images.is_empty() {
             text +=
@@ -58,13 +62,21 @@ impl Deployed {
     ) -> Result<Self> {
         let has_cluster = |region: &Region| {
             let folder = format!("flux/clusters/{}", settings.cluster_name(name, region));
-            tree.text(&format!("{folder}/cluster-settings.yaml"))
+            tree.text(&format!("{folder}/{CLUSTER_SETTINGS}"))
                 .is_ok_and(|text| source_of(&text) == Some(name))
         };
         let permanent = || settings.regions.iter().filter(|region| !region.drill);
         let mut applied = read_applied(tree, name, values)?;
+        for (region, current) in &mut applied {
+            migration::refuse_newer(&applied_file(name, region), &current.values)?;
+            // This plugin generates the region's folder, which then no longer reveals the format.
+            if current.has_release_of(values, region) {
+                migration::migrate(&mut current.values);
+            }
+        }
         let is_new = applied.is_empty() && !settings.regions.iter().any(has_cluster);
         let roles = read(tree, &roles_file(name), is_new)?.unwrap_or_else(|| Roles {
+            format: settings.format.and_then(migration::key_for),
             active_region: permanent().next().map_or_default(|it| it.name.clone()),
             held_images: Vec::new(),
         });
@@ -95,6 +107,19 @@ impl Deployed {
             applied,
         })
     }
+
+    /// Returns the decisions of a new environment with only one region, and without `apply`.
+    pub(crate) fn alone(region: &Region) -> Self {
+        Self {
+            roles: Roles {
+                format: None,
+                active_region: region.name.clone(),
+                held_images: Vec::new(),
+            },
+            active_dns: region.dns_address(),
+            applied: BTreeMap::new(),
+        }
+    }
 }
 
 /// Returns the environment's file as the active region runs it.
@@ -102,11 +127,15 @@ pub(crate) fn deployed_text(tree: &Tree, name: &str) -> Result<String> {
     let roles: Option<Roles> = read(tree, &roles_file(name), false)?;
     let mut regions = read_applied(tree, name, &Json::Null)?;
     let current = roles.and_then(|roles| regions.remove(&roles.active_region));
-    let missing = || EnvironmentError::Usage(format!("{name} has no deployed values"));
-    Ok(DeployedValues::new(&user_patches::without(&current.ok_or_else(missing)?.values)).text())
+    let undeployed = || EnvironmentError::Usage(format!("{name} has no deployed values"));
+    Ok(DeployedValues::new(&user_patches::without(
+        &current.ok_or_else(undeployed)?.values,
+    ))
+    .text())
 }
 
-/// Reads the deployed values of all regions, with the image tags of the file's `values`.
+/// Reads the deployed values of all regions in their own formats, with the image tags of the file's
+/// `values`.
 pub(crate) fn read_applied(
     tree: &Tree,
     name: &str,
@@ -118,8 +147,9 @@ pub(crate) fn read_applied(
         let Some(region) = file[folder.len() + 1..].strip_suffix(".yaml") else {
             continue;
         };
-        let content = read(tree, file, false)?.unwrap_or_default();
+        let content = parse_any_format(file, &tree.text(file)?)?;
         let mut current = DeployedValues::from_file(content).map_err(|why| invalid(file, &why))?;
+        migration::identify(tree, name, Some(region), &mut current.values);
         if !current.values["regions"][region].is_object() || current.release(region).is_none() {
             return Err(invalid(
                 file,
@@ -153,17 +183,27 @@ pub(crate) fn read<T: DeserializeOwned>(
 ) -> Result<Option<T>> {
     match (tree.has_file(file), may_be_missing) {
         (false, true) => Ok(None),
-        (false, false) => Err(EnvironmentError::Usage(format!(
-            "`{file}` does not exist. Restore it from Git's history."
-        ))),
+        (false, false) => Err(missing(file)),
         (true, _) => parse(file, &tree.text(file)?).map(Some),
     }
 }
 
-/// Reads the text of a file that only commands write.
+/// Reads the text of a file that only commands write. Fails for the format of a later release.
 pub(crate) fn parse<T: DeserializeOwned>(file: &str, text: &str) -> Result<T> {
+    let values: Json = parse_any_format(file, text)?;
+    migration::refuse_newer(file, &values)?;
+    T::deserialize(values).map_err(|error| invalid(file, &error.to_string()))
+}
+
+pub(crate) fn parse_any_format<T: DeserializeOwned>(file: &str, text: &str) -> Result<T> {
     let values = yaml::parse_one(text).map_err(|error| invalid(file, &error.to_string()))?;
     T::deserialize(values.to_json()).map_err(|error| invalid(file, &error.to_string()))
+}
+
+pub(crate) fn missing(file: &str) -> EnvironmentError {
+    EnvironmentError::Usage(format!(
+        "`{file}` does not exist. Restore it from Git's history."
+    ))
 }
 
 pub(crate) fn invalid(file: &str, why: &str) -> EnvironmentError {

@@ -10,6 +10,7 @@ use serde_json::Value as Json;
 
 use crate::deployed::{self, Deployed};
 use crate::error::{EnvironmentError, Result};
+use crate::migration;
 use crate::settings::{Home, Profile, Redundancy, Region, Release, Settings};
 use crate::user_patches;
 use crate::validation;
@@ -22,6 +23,8 @@ pub struct Environment {
     settings: Settings,
     /// The same as they are in the file, without defaults, and with the user's patches.
     pub(crate) values: Json,
+    /// Whether the file has an earlier format, which means something else than `values`.
+    pub(crate) awaits_upgrade: bool,
     /// The regions that have left the file, and still have their files.
     leaving: Vec<Region>,
     pub(crate) deployed: Deployed,
@@ -61,8 +64,13 @@ impl Environment {
     /// Reads an environment as if its file had this text.
     pub fn from_text(tree: &Tree, name: &str, text: &str) -> Result<Self> {
         validation::check_name(name).map_err(EnvironmentError::Usage)?;
-        let settings = validation::parse(name, &file_of(name), text)?;
-        let mut values = yaml_edit::parse(&file_of(name), text)?.to_json();
+        let file = file_of(name);
+        let mut values = yaml_edit::parse(&file, text)?.to_json();
+        migration::identify(tree, name, None, &mut values);
+        migration::refuse_newer(&file, &values)?;
+        let awaits_upgrade = migration::is_needed(&values);
+        migration::migrate(&mut values);
+        let settings = validation::parse(name, &file, text, &values)?;
         user_patches::add(tree, name, &mut values);
         let deployed = Deployed::read(tree, name, &settings, &values)?;
         let leaving = deployed.applied.iter().filter_map(|(region, current)| {
@@ -80,15 +88,46 @@ impl Environment {
             deployed,
             settings,
             values,
+            awaits_upgrade,
+            tree: tree.clone(),
+        })
+    }
+
+    /// Reads only what one region has deployed, and treats that region as the active one. A rule
+    /// that is newer than the deployment must not stop a recovery, so no rule is checked.
+    pub(crate) fn of_region(tree: &Tree, name: &str, region: &str) -> Result<Self> {
+        // Dev and the region of a drill have no deployed values.
+        let deployed = deployed::applied_file(name, region);
+        let is_applied = tree.has_file(&deployed);
+        let file = if is_applied { deployed } else { file_of(name) };
+        let mut values: Json = deployed::read(tree, &file, false)?.unwrap_or_default();
+        migration::identify(tree, name, Some(region), &mut values);
+        migration::migrate(&mut values);
+        let invalid = |why: &str| deployed::invalid(&file, why);
+        let settings = Settings::deserialize(&values).map_err(|why| invalid(&why.to_string()))?;
+        let own = settings.regions.iter().find(|own| own.name == region);
+        let own = own.ok_or_else(|| invalid(&format!("it lacks `{region}`")))?;
+        if !is_applied && settings.profile.is_on_cloud() && !own.drill {
+            return Err(deployed::missing(&deployed::applied_file(name, region)));
+        }
+        Ok(Self {
+            name: name.to_owned(),
+            leaving: Vec::new(),
+            deployed: Deployed::alone(own),
+            settings,
+            values,
+            awaits_upgrade: false,
             tree: tree.clone(),
         })
     }
 
     /// Returns the same environment with other values, or their problem.
     pub(crate) fn with_values(&self, values: &Json) -> Result<Self, String> {
+        let mut values = values.clone();
+        migration::migrate(&mut values);
         Ok(Self {
-            settings: validation::parse_values(&self.name, &user_patches::without(values))?,
-            values: values.clone(),
+            settings: validation::parse_values(&self.name, &user_patches::without(&values))?,
+            values,
             ..self.clone()
         })
     }

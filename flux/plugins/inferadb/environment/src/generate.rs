@@ -5,19 +5,28 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use inferadb_fleet::repository::tree::path_on_disk;
-use serde_json::{Value as Json, json};
 
 use crate::deployed::{applied_file, applied_folder, roles_file};
 use crate::environment::Environment;
 use crate::error::{EnvironmentError, Result};
 use crate::generated_file::{self, GeneratedFile, header, source_of};
-use crate::settings::{Region, Release, schema};
-use crate::{ci, flux, starter_files, terraform, yaml_edit};
+use crate::settings::{Release, schema};
+use crate::{ci, flux, starter_files, terraform};
 
 impl Environment {
     /// Returns all generated files as they should be.
     pub fn generated_files(&self) -> Result<Vec<GeneratedFile>> {
         let name = self.name();
+        if self.awaits_upgrade {
+            let command = match self.settings().release {
+                Release::Local => format!("init {name}"),
+                Release::Pinned(_) => format!("upgrade {name} --to RELEASE"),
+            };
+            return Err(EnvironmentError::Usage(format!(
+                "`{}` has the format of an earlier release. Run `flux inferadb {command}`.",
+                self.file()
+            )));
+        }
         let mut texts = terraform::files(self);
         texts.extend(flux::secrets_placeholders(self));
         texts.extend(
@@ -138,28 +147,7 @@ impl Environment {
         folders
     }
 
-    /// Returns the environment's own file with another release for one region, or for all.
-    pub fn with_release(&self, release: &Release, only: Option<&Region>) -> Result<GeneratedFile> {
-        let file = self.file();
-        let mut text = self.tree.text(&file)?;
-        if let Some(region) = only {
-            let own = json!((*release != self.settings().release).then_some(release));
-            text = yaml_edit::set(&file, &text, &["regions", &region.name, "release"], &own)?;
-        } else {
-            text = yaml_edit::set(&file, &text, &["release"], &json!(release))?;
-            for region in self.regions() {
-                text = yaml_edit::set(
-                    &file,
-                    &text,
-                    &["regions", &region.name, "release"],
-                    &Json::Null,
-                )?;
-            }
-        }
-        Ok(self.file_with(file, text))
-    }
-
-    fn file_with(&self, path: String, content: String) -> GeneratedFile {
+    pub(crate) fn file_with(&self, path: String, content: String) -> GeneratedFile {
         GeneratedFile::new(&self.tree, path, content)
     }
 

@@ -5,7 +5,8 @@
 //! what differs between the clouds with an environment's states, secrets and buckets. `generate` collects the output of
 //! `terraform`, `flux` and `ci`. `deployed` has what `failover` and `apply` decide, and `changes`
 //! leads from there to the file. `cost` estimates the monthly bill, and `rules` extends `validate`.
-//! `cluster_file` is what the commands for running clusters read.
+//! `cluster_file` is what the commands for running clusters read, and `migration` reads what earlier
+//! releases have stored.
 
 mod buckets;
 mod changes;
@@ -23,6 +24,7 @@ mod hcl;
 mod homes;
 mod images;
 mod locations;
+mod migration;
 mod names;
 mod pending;
 mod prices;
@@ -32,6 +34,7 @@ mod rules;
 pub mod settings;
 mod starter_files;
 pub mod terraform;
+mod upgrade;
 mod user_patches;
 mod validation;
 mod yaml_edit;
@@ -41,12 +44,14 @@ pub use cost::{Backups, CostItem, Estimate, Pool, Volumes};
 pub use draft::{Draft, NewApp, NewRegion, Size};
 pub use environment::Environment;
 pub use error::EnvironmentError;
-pub use flux::{ROLE_SETTINGS, Role, SecretFiles};
+pub use flux::{Role, SecretFiles};
 pub use generated_file::GeneratedFile;
 pub use homes::{Backend, Bucket, Dns, HomeFacts, SecretCopies};
 pub use images::{Image, SERVICES};
+pub use migration::role_settings_file;
 pub use names::{
-    ABSENT_IN, APP_SECRET, DATABASE_CLIENT_LABEL, DNS_CHECKED, EXTERNAL_HOST, GATEWAY_NAMESPACE,
+    ABSENT_IN, APP_SECRET, CLUSTER_SETTINGS, DATABASE_CLIENT_LABEL, DNS_CHECKED, EXTERNAL_HOST,
+    GATEWAY_NAMESPACE, ROLE_SETTINGS,
 };
 pub use pending::{after_apply, merged_changes, pending_notes};
 pub use prices::Prices;

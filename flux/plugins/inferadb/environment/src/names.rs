@@ -20,3 +20,7 @@ pub const DNS_CHECKED: &str = "inferadb.com/dns-checked";
 pub const APP_SECRET: &str = "env";
 /// The name of an app's PostgreSQL `Cluster`, and so of its service account.
 pub(crate) const POSTGRES: &str = "postgres";
+/// The file in a cluster's folder with the ConfigMap `cluster-settings`.
+pub const CLUSTER_SETTINGS: &str = "cluster-settings.yaml";
+/// The file in a cluster's folder that adds the role's values to that ConfigMap.
+pub const ROLE_SETTINGS: &str = "role/settings.yaml";

@@ -9,12 +9,14 @@ use semver::Version;
 use serde::Deserialize as _;
 use serde_json::{Map, Value as Json};
 
+use crate::changes::DeployedValues;
 use crate::deployed::read_applied;
 use crate::environment::{Environment, file_of};
 use crate::error::{EnvironmentError, Result};
+use crate::generated_file::source_of;
 use crate::settings::Release;
 use crate::validation::check_value;
-use crate::yaml_edit;
+use crate::{migration, yaml_edit};
 
 impl Release {
     /// Returns the release of the running plugin, which the installer writes beside it. A plugin
@@ -38,9 +40,17 @@ impl Release {
         Self::in_tree(&Tree::from_folder(root)?, name)
     }
 
-    /// Returns the newest release that a region of an environment runs, whatever its file says.
+    /// Returns the newest release that a region of an environment runs, whatever its file says. Only
+    /// a release whose plugin reads the files of all regions counts.
     pub fn deployed_in(root: &Path, name: &str) -> Result<Option<Self>> {
-        let regions = read_applied(&Tree::from_folder(root)?, name, &Json::Null)?;
+        let tree = Tree::from_folder(root)?;
+        let mut regions = read_applied(&tree, name, &Json::Null)?;
+        let format_of = |region: &DeployedValues| migration::of_values(&region.values);
+        let newest = regions.values().map(format_of).max();
+        regions.retain(|_, region| Some(format_of(region)) == newest);
+        if migration::has_mixed_folders(&tree, name) {
+            regions.retain(|_, region| !migration::is_needed(&region.values));
+        }
         let releases: Vec<Json> = (regions.iter())
             .map(|(region, current)| serde_json::json!(current.release(region)))
             .collect();
@@ -71,6 +81,13 @@ impl Release {
 }
 
 impl Environment {
+    /// Returns the environment that has generated a cluster's folder, in any release.
+    pub fn of_cluster(root: &Path, cluster: &str) -> Option<String> {
+        let file = format!("flux/clusters/{cluster}/cluster-settings.yaml");
+        let text = Tree::from_folder(root).ok()?.text(&file).ok()?;
+        source_of(&text).map(str::to_owned)
+    }
+
     /// Returns the folders `flux` and `terraform` of a release. It is downloaded once.
     pub fn release_tree(&self, release: &Release) -> Result<Tree> {
         let Some(release) = release.pinned() else {

@@ -11,8 +11,10 @@ use crate::cluster_file::ClusterFile;
 use crate::deployed::{self, Roles, invalid, roles_file};
 use crate::environment::Environment;
 use crate::error::{EnvironmentError, Result};
-use crate::flux::role_files;
+use crate::flux::{role_files, role_values};
 use crate::generated_file::{GeneratedFile, header, source_of};
+use crate::migration;
+use crate::names::CLUSTER_SETTINGS;
 
 impl Environment {
     /// Returns the active region of an environment, whatever its file says.
@@ -26,34 +28,33 @@ impl Environment {
     /// Returns the files that make a region the active one, and all others standbys.
     pub fn with_active_region(root: &Path, name: &str, region: &str) -> Result<Vec<GeneratedFile>> {
         let tree = Tree::from_folder(root)?;
-        let mut clusters = Vec::new();
-        for path in tree.files_below("flux/clusters") {
-            let Some((folder, ClusterFile::NAME)) = path.rsplit_once('/') else {
-                continue;
-            };
-            let text = tree.text(path).unwrap_or_default();
-            match ClusterFile::parse(path, &text) {
-                Ok(cluster) if cluster.environment == name => clusters.push((folder, cluster)),
-                Err(error) if source_of(&text) == Some(name) => return Err(error),
-                // The file of another environment must not block a failover.
-                Ok(_) | Err(_) => {}
-            }
-        }
+        let clusters = clusters_of(&tree, name)?;
         let Some((_, active)) = clusters.iter().find(|(_, it)| it.region == region) else {
             return Err(EnvironmentError::Usage(format!(
                 "`{region}` has no cluster in `flux/clusters`. Restore its folder."
             )));
         };
-        // A region that is already active can have newer images, which it has not verified.
-        let current = deployed::read::<Roles>(&tree, &roles_file(name), true);
-        let current = current.ok().flatten();
-        let roles = current.filter(|roles| roles.active_region == region);
-        let roles = roles.unwrap_or_else(|| Roles {
-            active_region: region.to_owned(),
-            held_images: active.verified_images().to_vec(),
-        });
-        let mut files = vec![GeneratedFile::new(&tree, roles_file(name), roles.text())];
+        let file = roles_file(name);
+        let text = tree.text(&file).unwrap_or_default();
+        // A failover replaces invalid roles, but not those of a later release.
+        let stored = deployed::parse_any_format(&file, &text).unwrap_or_default();
+        migration::refuse_newer(&file, &stored)?;
+        let roles = match deployed::parse::<Roles>(&file, &text).ok() {
+            // A region that is already active can have newer images, which it has not verified.
+            Some(current) if current.active_region == region => current,
+            current => Roles {
+                format: current.and_then(|roles| roles.format),
+                active_region: region.to_owned(),
+                held_images: active.verified_images().to_vec(),
+            },
+        };
+        let mut files = vec![GeneratedFile::new(&tree, file, roles.text())];
         for (folder, cluster) in &clusters {
+            let values = role_values(cluster, &roles, active.dns_address);
+            if let Some(settings) = migration::with_role(&tree, folder, &values) {
+                files.push(settings);
+                continue;
+            }
             for (file, text) in role_files(cluster, &roles, active.dns_address) {
                 let path = format!("{folder}/{file}");
                 files.push(GeneratedFile::new(&tree, path, header(name) + &text));
@@ -61,4 +62,30 @@ impl Environment {
         }
         Ok(files)
     }
+}
+
+/// Returns the clusters of an environment, each with its folder.
+fn clusters_of<'t>(tree: &'t Tree, name: &str) -> Result<Vec<(&'t str, ClusterFile)>> {
+    let mut clusters = Vec::new();
+    for path in tree.files_below("flux/clusters") {
+        let text = || tree.text(path).unwrap_or_default();
+        let (folder, cluster) = match path.rsplit_once('/') {
+            Some((folder, ClusterFile::NAME)) => {
+                (folder, ClusterFile::parse(path, &text()).map(Some))
+            }
+            Some((folder, CLUSTER_SETTINGS))
+                if !tree.has_file(&format!("{folder}/{}", ClusterFile::NAME)) =>
+            {
+                (folder, ClusterFile::derive(tree, folder))
+            }
+            _ => continue,
+        };
+        match cluster {
+            Ok(Some(cluster)) if cluster.environment == name => clusters.push((folder, cluster)),
+            Err(error) if source_of(&text()) == Some(name) => return Err(error),
+            // The file of another environment must not block a failover.
+            Ok(_) | Err(_) => {}
+        }
+    }
+    Ok(clusters)
 }

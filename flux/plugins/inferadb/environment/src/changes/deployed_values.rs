@@ -10,7 +10,7 @@ use serde_json::{Map, Value as Json, json};
 use super::keys::{KeyChange, compare};
 use crate::settings::{Component, Order, Release, hosts_overlap, schema_at};
 use crate::validation::check_value;
-use crate::yaml_edit;
+use crate::{migration, yaml_edit};
 
 const HEADER: &str = "\
 # The environment's file as this region runs it. Its cluster's folder is generated from these values.
@@ -142,7 +142,8 @@ impl DeployedValues {
 
     pub(crate) fn text(&self) -> String {
         let mut text = HEADER.to_owned();
-        for (key, value) in self.values.as_object().into_iter().flatten() {
+        let stored = migration::as_stored(&self.values);
+        for (key, value) in stored.as_object().into_iter().flatten() {
             text += &yaml_edit::entry(key, value, 0);
         }
         if let Some(time) = self.backups_kept_since {

@@ -7,6 +7,7 @@ use serde_json::Value as Json;
 use super::deployed_values::DeployedValues;
 use super::keys::KeyChange;
 use crate::homes::SecretCopies;
+use crate::migration;
 use crate::settings::{Change, Home, Order};
 
 pub(crate) struct RegionChange {
@@ -56,10 +57,12 @@ pub(crate) fn summarize(
             Presence::Running => current.prepared(desired, name),
             Presence::Added | Presence::Removed => current.clone(),
         };
+        let mut orders: Vec<Order> = changes.iter().filter_map(order).collect();
+        orders.extend(migration::needs_new_secrets(&current.values).then_some(Order::Secrets));
         RegionChange {
             name: name.clone(),
             presence,
-            orders: changes.iter().filter_map(order).collect(),
+            orders,
             loses_home_region: changes.iter().any(|it| it.key() == "lost_regions"),
             needs_preparation: prepared != *current,
             leaves_overlap: !prepared.applied(desired, name).overlap.is_empty(),

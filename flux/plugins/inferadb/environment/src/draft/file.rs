@@ -14,7 +14,8 @@ use crate::deployed::applied_folder;
 use crate::environment::{Environment, file_of};
 use crate::error::{EnvironmentError, Result};
 use crate::generated_file::GeneratedFile;
-use crate::settings::{Component, Profile, Release, schema, schema_at, unmet_scope};
+use crate::migration;
+use crate::settings::{Component, FORMAT, Profile, Release, schema, schema_at, unmet_scope};
 use crate::validation;
 use crate::yaml_edit;
 
@@ -35,6 +36,7 @@ impl Draft {
     pub fn new(root: &Path, name: &str, profile: Profile, release: &Release) -> Result<Self> {
         validation::check_name(name).map_err(EnvironmentError::Usage)?;
         let mut values = profiles::read(profile)?["settings"].take();
+        values["format"] = json!(FORMAT);
         values["profile"] = json!(profile);
         values["release"] = json!(release);
         // The runbooks call these clusters `prod-REGION`.
@@ -65,7 +67,7 @@ impl Draft {
             }
             return Ok(None);
         }
-        let text = tree.text(&file)?;
+        let text = migration::migrate_text(&tree, name, &file, &tree.text(&file)?)?;
         let values = yaml_edit::parse(&file, &text)?.to_json();
         Ok(Some(Self {
             name: name.to_owned(),

@@ -208,6 +208,7 @@ fn variables(layers: &Layers<'_>, name: &str, app: &App, hosts: &[String]) -> Js
         "APP_MEMORY": format!("{}Gi", app.quota.memory_gib),
         "APP_STORAGE": format!("{}Gi", app.quota.storage_gib),
         "APP_PODS": app.quota.pods.to_string(),
+        "APP_CONTAINER_MEMORY": format!("{}Gi", app.quota.container_memory_gib),
     });
     if let Some(bucket) = layers.environment.app_bucket(layers.region, name) {
         variables["APP_BUCKET"] = json!(bucket.name);

@@ -22,14 +22,15 @@ use std::collections::BTreeMap;
 use crate::cluster_file::ClusterFile;
 use crate::environment::Environment;
 use crate::error::{EnvironmentError, Result};
+use crate::names::CLUSTER_SETTINGS;
 use crate::settings::Region;
 
 use cluster_settings::settings_text;
 use kustomization::file_list;
 use layers::Layers;
 use parts::Parts;
-pub(crate) use role::role_files;
-pub use role::{ROLE_SETTINGS, Role};
+pub use role::Role;
+pub(crate) use role::{role_files, role_values};
 pub use secrets::SecretFiles;
 pub(crate) use secrets::secrets_placeholders;
 
@@ -81,7 +82,7 @@ fn without_role(layers: &Layers<'_>, cluster: &ClusterFile) -> Result<Files> {
     let settings = settings_text(environment, region);
     let instance = sources::instance(environment, region, layers.release)?;
     let mut files = Files::from([
-        ("cluster-settings.yaml".to_owned(), settings),
+        (CLUSTER_SETTINGS.to_owned(), settings),
         ("flux-system/flux-instance.yaml".to_owned(), instance),
     ]);
     if let Some(release) = environment.release(region).pinned() {

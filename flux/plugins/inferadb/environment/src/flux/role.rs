@@ -13,9 +13,7 @@ use serde_json::json;
 
 use crate::cluster_file::ClusterFile;
 use crate::deployed::Roles;
-
-/// The file in a cluster's folder that adds the role's values to the ConfigMap `cluster-settings`.
-pub const ROLE_SETTINGS: &str = "role/settings.yaml";
+use crate::names::ROLE_SETTINGS;
 
 /// What a cluster's database is for. There is no default: a typo must not make a region active.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -84,24 +82,37 @@ kind: Component
 ",
         cluster.environment
     );
-    // The active region starts the images that it verified as a standby without another check.
-    let mut held = cluster.verified_images().to_vec();
-    held.retain(|image| role == Role::Standby || roles.held_images.contains(image));
+    let lines = role_values(cluster, roles, active_dns)
+        .map(|(key, value)| format!("  {key}: {}\n", json!(value)));
     let settings = format!(
-        r#"apiVersion: v1
+        "apiVersion: v1
 kind: ConfigMap
 metadata:
   name: cluster-settings
   namespace: flux-system
 data:
-  DATABASE_ROLE: "{role}"
-  ACTIVE_REGION_DNS: "{active_dns}"
-  HELD_IMAGES: {}
-"#,
-        json!(held.join(","))
+{}",
+        lines.concat()
     );
     [
         ("role/kustomization.yaml", component),
         (ROLE_SETTINGS, settings),
+    ]
+}
+
+/// Returns the keys of the ConfigMap `cluster-settings` that follow from the roles.
+pub(crate) fn role_values(
+    cluster: &ClusterFile,
+    roles: &Roles,
+    active_dns: Ipv4Addr,
+) -> [(&'static str, String); 3] {
+    let role = Role::of(&cluster.region, &roles.active_region);
+    // The active region starts the images that it verified as a standby without another check.
+    let mut held = cluster.verified_images().to_vec();
+    held.retain(|image| role == Role::Standby || roles.held_images.contains(image));
+    [
+        ("DATABASE_ROLE", role.to_string()),
+        ("ACTIVE_REGION_DNS", active_dns.to_string()),
+        ("HELD_IMAGES", held.join(",")),
     ]
 }

@@ -151,7 +151,7 @@ pub enum PodSecurity {
     Baseline,
 }
 
-/// The ResourceQuota of an app's namespace.
+/// The ResourceQuota and the LimitRange of an app's namespace.
 #[keys]
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
@@ -176,6 +176,11 @@ pub struct Quota {
     #[schemars(range(min = 1), example = 100)]
     #[change(Free)]
     pub pods: u32,
+    /// Memory limit in GiB of each container that sets none. Defaults to 2.
+    #[serde(default = "default_number::<2>")]
+    #[schemars(range(min = 1), example = 4)]
+    #[change(Free)]
+    pub container_memory_gib: u32,
 }
 
 impl Default for Quota {
@@ -185,6 +190,7 @@ impl Default for Quota {
             memory_gib: 8,
             storage_gib: 100,
             pods: 40,
+            container_memory_gib: 2,
         }
     }
 }

@@ -24,11 +24,25 @@ use super::release::Release;
 use super::scope::Scope;
 use super::workload::{Database, ImageTags, KnownBug, Redundancy, Replicas};
 
+/// The format of the files that this plugin writes. The GitOps tree has the number, so that the
+/// plugins of other releases can read it too.
+pub(crate) const FORMAT: u32 = {
+    let text = include_str!("../../../../../templates/format");
+    match u32::from_str_radix(text.trim_ascii(), 10) {
+        Ok(format) => format,
+        Err(_) => panic!("flux/templates/format is not a number"),
+    }
+};
+
 /// An environment.
 #[keys]
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub struct Settings {
+    /// Format of this file. `flux inferadb upgrade` changes it.
+    #[schemars(range(min = 1, max = FORMAT))]
+    #[change(Free)]
+    pub format: Option<u32>,
     /// What the environment is for. Choose it before `bootstrap`.
     #[change(Never(Way::NewEnvironment))]
     pub profile: Profile,

@@ -48,6 +48,7 @@ pub use scope::Scope;
 pub use workload::{Database, ImageTags, KnownBug, Redundancy, ReplicaRange, Replicas};
 
 pub(crate) use app::{NO_HEALTH_CHECK, hosts_overlap};
+pub(crate) use environment::FORMAT;
 pub(crate) use problem::{Checked, Problem, require};
 pub(crate) use region::{check_region_name, parse_cloud};
 pub(crate) use schema::schema_at;

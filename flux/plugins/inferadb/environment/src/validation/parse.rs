@@ -12,8 +12,8 @@ use crate::error::{EnvironmentError, Result};
 use crate::settings::{Problem, Settings, formats, schema, schema_at, unmet_scope};
 use crate::yaml_edit;
 
-/// Returns the settings in the text of an environment's file.
-pub(crate) fn parse(name: &str, file: &str, text: &str) -> Result<Settings> {
+/// Returns the settings in the values of an environment's file. Errors have the lines of its text.
+pub(crate) fn parse(name: &str, file: &str, text: &str, values: &Json) -> Result<Settings> {
     let document = yaml_edit::parse(file, text)?;
     let invalid = |line, message| EnvironmentError::Invalid {
         file: file.to_owned(),
@@ -27,7 +27,7 @@ pub(crate) fn parse(name: &str, file: &str, text: &str) -> Result<Settings> {
             "this key is set twice. Remove one.".to_owned(),
         ));
     }
-    read(name, &document.to_json())
+    read(name, values)
         .map_err(|problem| invalid(line_of(&document, &problem.path), problem.message))
 }
 
@@ -143,9 +143,14 @@ fn unknown(path: &[&str]) -> Problem {
     let (key, parent) = path.split_last().unwrap_or((&"", &[]));
     let known = keys_of(schema_at(parent));
     let distance = |other: &str| strsim::damerau_levenshtein(key, other);
+    let has_key =
+        |inner: &&&str| schema_at(parent)["properties"][**inner]["properties"][*key].is_object();
     let advice = match known.iter().min_by_key(|other| distance(other)) {
         Some(similar) if distance(similar) <= 2 => format!("Did you mean `{similar}`?"),
-        Some(_) => format!("Use one of: {}.", known.join(", ")),
+        Some(_) => match known.iter().filter(has_key).collect::<Vec<_>>()[..] {
+            [inner] => format!("Did you mean `{inner}.{key}`?"),
+            _ => format!("Use one of: {}.", known.join(", ")),
+        },
         None => "Remove it.".to_owned(),
     };
     Problem::new(path, format!("unknown key `{}`. {advice}", path.join(".")))

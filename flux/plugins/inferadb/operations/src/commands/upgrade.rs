@@ -6,7 +6,7 @@ use clap::Args;
 use inferadb_environment::{Environment, Release};
 use inferadb_terminal::Status;
 use inferadb_terminal::error::Result;
-use inferadb_terminal::output::print_message;
+use inferadb_terminal::output::{print_message, print_warning};
 
 use super::plan::{self, ReportArgs};
 use crate::deployment::{Deployment, write_changed};
@@ -18,8 +18,10 @@ use crate::releases;
 /// Move an environment's files to another release, and show the plan.
 ///
 /// Sets `release` in the environment's file, and regenerates the environment's files with the
-/// plugin of that release, which must be installed. `upgrade` changes no size and no other
-/// environment. After the merge, clusters keep the old release until you run `apply`.
+/// plugin of that release, which must be installed. If the release has changed a default, `upgrade`
+/// writes the old value into the file, or names the step that you must take. `upgrade` changes no
+/// size and no other environment. After the merge, clusters keep the old release until you run
+/// `apply`.
 ///
 /// Exit codes: 0 for success, 1 if there are changes and `--exit-code` is set, 2 if something was
 /// not compared or the command fails, 3 if a server is unreachable.
@@ -71,16 +73,24 @@ pub(crate) async fn run(args: &UpgradeArgs) -> Result<Status> {
 
 fn write_files(root: &Path, name: &str, to: &str, region: Option<&str>) -> Result<()> {
     let release = releases::find(to)?;
-    let environment = Environment::open(root, name)?;
+    let environment = Environment::open(root, name).inspect_err(|_| {
+        // A later release can have written the file. If that release is not installed, the file's
+        // error says more.
+        let pinned = Release::of_environment(root, name).unwrap_or_default();
+        drop(releases::hand_over(pinned));
+    })?;
     let region = region
         .map(|region| environment.region(region))
         .transpose()?;
-    // A release that cannot be downloaded must leave the files as they are.
-    environment.release_tree(&release)?;
-    write_changed(root, [environment.with_release(&release, region)?])?;
+    write_changed(root, environment.with_release(&release, region)?)?;
     // The other plugin runs this command again, and finds the key already set.
     releases::hand_over(Release::of_environment(root, name)?)?;
 
-    Environment::open(root, name)?.write(root)?;
+    let environment = Environment::open(root, name)?;
+    let steps = environment.upgrade_steps();
+    environment.write(root)?;
+    for step in steps {
+        print_warning(&step);
+    }
     Ok(())
 }

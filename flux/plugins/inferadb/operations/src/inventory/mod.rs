@@ -4,13 +4,17 @@
 mod access;
 mod target;
 
+use std::io::ErrorKind;
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
 use clouds::{CloudRegion, ProviderType};
 use inferadb_environment::cluster_file::ClusterFile;
-use inferadb_environment::{Environment, Profile, ROLE_SETTINGS};
+use inferadb_environment::{
+    CLUSTER_SETTINGS, Environment, EnvironmentError, Profile, ROLE_SETTINGS,
+};
+use inferadb_fleet::repository::tree::Tree;
 use inferadb_terminal::error::{Error, Result};
 
 pub(crate) use access::has_spare_access;
@@ -29,6 +33,10 @@ pub struct RepositoryArgs {
 }
 
 impl RepositoryArgs {
+    pub(crate) fn of(repo: Option<PathBuf>) -> Self {
+        Self { repo }
+    }
+
     /// Returns the root of the repository, as an absolute path.
     pub fn root(&self) -> Result<PathBuf> {
         let start = self.repo.as_deref().unwrap_or(Path::new("."));
@@ -97,15 +105,16 @@ impl Fleet {
         let mut unreadable = Vec::new();
         for entry in std::fs::read_dir(&folder).map_err(missing)? {
             let entry = entry.map_err(missing)?;
-            // Flux does not need the first file, so it can be missing from a running cluster.
-            let files = [ClusterFile::NAME, ROLE_SETTINGS].map(|it| entry.path().join(it));
+            let files = [ClusterFile::NAME, CLUSTER_SETTINGS, ROLE_SETTINGS];
+            let files = files.map(|file| entry.path().join(file));
             let Some(file) = files.iter().find(|file| file.exists()) else {
                 continue;
             };
-            match Cluster::read(&root, entry.path()) {
-                Ok(cluster) => clusters.push(cluster),
+            let name = entry.file_name().to_string_lossy().into_owned();
+            match Cluster::read(&root, &format!("{CLUSTERS}/{name}")) {
+                Ok(cluster) => clusters.extend(cluster),
                 Err(error) => unreadable.push(Unreadable {
-                    name: entry.file_name().to_string_lossy().into_owned(),
+                    name,
                     text: std::fs::read_to_string(file).unwrap_or_default(),
                     error,
                 }),
@@ -147,6 +156,12 @@ impl Fleet {
             .filter(|cluster| cluster.environment == name)
             .collect();
         if clusters.is_empty() {
+            if let Ok(cluster) = self.cluster(name) {
+                return Err(Error::new(format!("`{name}` is a cluster")).next(format!(
+                    "Commands take ENV or ENV REGION, here `{} {}`.",
+                    cluster.environment, cluster.region
+                )));
+            }
             return Err(self.unknown("environment", name, |cluster| &cluster.environment));
         }
         // Without one of its regions, a command could miss the newest data.
@@ -219,19 +234,28 @@ impl Fleet {
 }
 
 impl Cluster {
-    fn read(root: &Path, folder: PathBuf) -> Result<Self> {
-        let path = folder.join(ClusterFile::NAME);
-        let text = std::fs::read_to_string(&path).map_err(|error| {
-            Error::file("read", &path, error).next("Restore the file from Git's history.")
-        })?;
-        let file = ClusterFile::parse(&path.to_string_lossy(), &text)?;
+    /// Returns `None` for a folder that is not that of an environment.
+    fn read(root: &Path, folder: &str) -> Result<Option<Self>> {
+        let path = root.join(folder).join(ClusterFile::NAME);
+        let file = match std::fs::read_to_string(&path) {
+            Ok(text) => Some(ClusterFile::parse(&path.to_string_lossy(), &text)?),
+            Err(error) if error.kind() == ErrorKind::NotFound => {
+                let tree = Tree::from_folder(root).map_err(EnvironmentError::from)?;
+                ClusterFile::derive(&tree, folder)?
+            }
+            Err(error) => {
+                let error = Error::file("read", &path, error);
+                return Err(error.next("Restore the file from Git's history."));
+            }
+        };
+        let Some(file) = file else { return Ok(None) };
         let active_region = Environment::active_region_of(root, &file.environment)?;
-        Ok(Self {
+        Ok(Some(Self {
             role: Role::of(&file.region, &active_region),
             file,
-            folder,
+            folder: root.join(folder),
             kubeconfig: None,
-        })
+        }))
     }
 
     /// Returns the `id` of the `inferadb_cluster`.

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use inferadb_environment::ROLE_SETTINGS;
+use inferadb_environment::{CLUSTER_SETTINGS, role_settings_file};
 use inferadb_terminal::error::{Error, Result};
 
 use crate::deployment::Deployment;
@@ -38,8 +38,8 @@ pub(super) async fn instance(cluster: &Cluster) -> Result<Object> {
 
 /// Returns the ConfigMap `cluster-settings` as Flux will build it from the working tree.
 pub(super) async fn settings(cluster: &Cluster) -> Result<Object> {
-    let mut settings = read_object(&cluster.folder.join("cluster-settings.yaml")).await?;
-    let role = read_object(&cluster.folder.join(ROLE_SETTINGS)).await?;
+    let mut settings = read_object(&cluster.folder.join(CLUSTER_SETTINGS)).await?;
+    let role = read_object(&role_settings_file(&cluster.folder)).await?;
     let data = settings.0.get_mut("data").and_then(|it| it.as_object_mut());
     if let (Some(data), Some(of_role)) = (data, role.0["data"].as_object()) {
         data.extend(of_role.clone());

@@ -1,5 +1,6 @@
 # For a key whose schema gives no other valid value: edits to try, each with the keys that must change with it. `.` is the key itself.
 values:
+  format: [{ .: 2 }]
   release: &release [{ .: { version: 0.2.0, git: "https://git.example.com/deploy.git", commit: aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa } }]
   components: [{ .: [monitoring, dashboards, logs, traces, long-term-metrics, canaries, policies, rate-limits, tailscale, postgres, foundationdb, inferadb] }]
   apps: [{ .: { other: { hosts: [other.example.com], regions: [fra1] } } }]

@@ -4,7 +4,9 @@ use super::world::{NYC1, PROMOTE, RESTORE, SFO1, World};
 use crate::database::staging;
 
 /// Edits that Flux ignores, or that concern another environment.
-const EDITS: [&str; 9] = [
+const EDITS: [&str; 11] = [
+    "rm flux/clusters/*-sfo1/cluster.yaml",
+    "sed -i /^pages_nobody:/d flux/clusters/*/cluster.yaml",
     "sed -i /^#/d flux/clusters/*/cluster.yaml",
     "echo 'drain_timout: 20m' >>environments/$name.yaml",
     "sed -i 's/restorable_days: .*/restorable_days: 4500/' environments/$name.yaml",
@@ -74,7 +76,11 @@ fn no_edit_on_the_branch_keeps_the_roles_from_git() {
 fn a_region_with_invalid_settings_is_never_left_out() {
     let world = World::replicating(3);
     let file = "flux/clusters/prod-lon1/cluster.yaml";
-    for it in ["echo '<<<<<<< HEAD' >", "sed -i /dns_address/d ", "rm "] {
+    for it in [
+        "echo '<<<<<<< HEAD' >",
+        "sed -i /dns_address/d ",
+        "rm flux/clusters/prod-lon1/cluster-settings.yaml ",
+    ] {
         edit(world, "production", &format!("{it}{file}"));
         world
             .run_without_changes(PROMOTE)
