@@ -1,6 +1,7 @@
 //! The provider: its configuration block, types and functions.
 
 use std::collections::BTreeMap;
+use std::future::ready;
 use std::sync::Arc;
 
 use clouds::ProviderType;
@@ -136,26 +137,8 @@ pub(crate) struct Inferadb {
     pub(crate) connectors: Connectors,
 }
 
-impl tf_provider::Provider for Inferadb {
-    const NAME: &'static str = "inferadb";
-    const ADDRESS: Option<&'static str> = Some(include_str!("../package/address").trim_ascii());
-    const DESTROYS_DESPITE_ERRORS: bool = true;
-    const ISSUES_URL: Option<&'static str> = Some("https://github.com/inferadb/deploy/issues");
-    const USAGE: Option<&'static str> =
-        Some("To get credentials for a cluster, run the program with `--help`.");
-    // These are prefixes: `clouds` includes the crate of each cloud.
-    const LOG_TARGETS: &'static [&'static str] =
-        &["terraform_provider_inferadb", "clouds", "talos"];
-    // It logs an error for each request to an API server that is still starting.
-    const MUTED_LOG_TARGETS: &'static [&'static str] = &["kube_client"];
-    type Config = ProviderModel;
-    type ProviderData = ProviderData;
-
-    async fn configure(
-        &self,
-        _cx: &tf_provider::ConfigureContext,
-        config: ProviderModel,
-    ) -> Result<Arc<ProviderData>, Diagnostics> {
+impl Inferadb {
+    fn data(&self, config: ProviderModel) -> Result<Arc<ProviderData>, Diagnostics> {
         let mut clouds = CloudSettings::new(
             self.connectors,
             &config.aws,
@@ -177,6 +160,30 @@ impl tf_provider::Provider for Inferadb {
         );
         data.safeguards = safeguards;
         Ok(Arc::new(data))
+    }
+}
+
+impl tf_provider::Provider for Inferadb {
+    const NAME: &'static str = "inferadb";
+    const ADDRESS: Option<&'static str> = Some(include_str!("../package/address").trim_ascii());
+    const DESTROYS_DESPITE_ERRORS: bool = true;
+    const ISSUES_URL: Option<&'static str> = Some("https://github.com/inferadb/deploy/issues");
+    const USAGE: Option<&'static str> =
+        Some("To get credentials for a cluster, run the program with `--help`.");
+    // These are prefixes: `clouds` includes the crate of each cloud.
+    const LOG_TARGETS: &'static [&'static str] =
+        &["terraform_provider_inferadb", "clouds", "talos"];
+    // It logs an error for each request to an API server that is still starting.
+    const MUTED_LOG_TARGETS: &'static [&'static str] = &["kube_client"];
+    type Config = ProviderModel;
+    type ProviderData = ProviderData;
+
+    fn configure(
+        &self,
+        _cx: &tf_provider::ConfigureContext,
+        config: ProviderModel,
+    ) -> impl Future<Output = Result<Arc<ProviderData>, Diagnostics>> {
+        ready(self.data(config))
     }
 
     fn resources() -> Vec<Box<dyn tf_provider::ErasedResource<ProviderData>>> {
@@ -225,7 +232,37 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
+    use sha2::{Digest as _, Sha256};
     use tf_provider::Provider;
+
+    /// Terraform drops the attributes that a provider does not know, unless their state has a higher
+    /// schema version. So each change of the attributes needs one, or an older release would lose
+    /// the new attribute without a word.
+    #[test]
+    fn each_set_of_attributes_has_its_own_schema_version() {
+        // The digest of the attributes' names and types in each version, from 0.
+        let versions: [(&str, &[&str]); 3] = [
+            ("cluster", &["85f0045b7289"]),
+            ("fdb_backup", &["53bdca413641"]),
+            ("region", &["6f3a4b07cf69"]),
+        ];
+        let expected = versions.map(|(name, digests)| {
+            let version = i64::try_from(digests.len()).unwrap() - 1;
+            (name, version, (*digests.last().unwrap()).to_owned())
+        });
+        let resources = Inferadb::resources();
+        let actual = resources.iter().map(|resource| {
+            let digest = Sha256::digest(resource.block().ty().to_json().to_string());
+            let start = hex::encode(&digest[..6]);
+            (resource.name(), resource.schema_version(), start)
+        });
+        assert_eq!(
+            actual.collect::<BTreeSet<_>>(),
+            expected.into(),
+            "raise `SCHEMA_VERSION`, migrate older states in `Resource::upgrade`, and append the \
+             new digest"
+        );
+    }
 
     #[test]
     fn accepts_only_account_ids() {

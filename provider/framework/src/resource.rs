@@ -36,7 +36,13 @@ pub trait Resource: Send + Sync + 'static {
     const NAME: &'static str;
     /// Version of the state's schema. Increase it with incompatible changes of [`Resource::Model`],
     /// and implement [`Resource::upgrade`].
+    ///
+    /// Also increase it for a new attribute that an older provider must not lose. At an equal
+    /// version, Terraform drops unknown attributes before the provider sees the state.
     const SCHEMA_VERSION: i64 = 0;
+    /// Version of [`Resource::Private`]. Increase it with incompatible changes, and implement
+    /// [`Resource::upgrade_private`]. A private state with a higher version is refused.
+    const PRIVATE_VERSION: u32 = private::FIRST_VERSION;
     /// Timeouts that apply if the configuration does not set its own.
     const TIMEOUTS: DefaultTimeouts = DefaultTimeouts::STANDARD;
     /// Whether the next apply resumes an incomplete create. This only changes the advice after an
@@ -174,6 +180,13 @@ pub trait Resource: Send + Sync + 'static {
         let _ = (version, state);
         Ok(None)
     }
+
+    /// Upgrades the private state from an older [`Resource::PRIVATE_VERSION`]. The default changes
+    /// nothing.
+    fn upgrade_private(&self, version: u32, private: serde_json::Value) -> serde_json::Value {
+        let _ = version;
+        private
+    }
 }
 
 /// Returns the value of an identity that consists of one string or number.
@@ -218,7 +231,7 @@ impl<R: Resource> ApplyContext<R> {
     /// Records what exists now. If the operation does not complete, this becomes the state, with
     /// null for unknown values. Call it whenever something was created, changed or deleted.
     pub fn checkpoint(&self, model: &R::Model, private: &R::Private) {
-        match private::encode_state(Some(private)) {
+        match private::encode_state(R::PRIVATE_VERSION, Some(private)) {
             Ok(private) => {
                 let state = model.to_cty().unknown_as_null();
                 *lock(&self.checkpoint) = Some(EncodedState { state, private });

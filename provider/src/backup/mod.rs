@@ -21,12 +21,13 @@ mod state;
 mod update;
 mod validators;
 
+use std::future::ready;
 use std::time::Duration;
 
-use clouds::{ResourceKind, shared_read};
+use clouds::shared_read;
 use tf_provider::{ApplyContext, DefaultTimeouts, Diagnostics, PlanContext, ReadContext, Resource};
 
-use crate::ownership::{self, ReplacementKey};
+use crate::ownership::ReplacementKey;
 use crate::provider_data::ProviderData;
 use model::BackupModel;
 
@@ -37,6 +38,8 @@ pub(crate) struct BackupResource;
 
 impl Resource for BackupResource {
     const NAME: &'static str = "fdb_backup";
+    const SCHEMA_VERSION: i64 = 0;
+    const PRIVATE_VERSION: u32 = 1;
     const RESUMES_CREATE: bool = true;
     const TIMEOUTS: DefaultTimeouts = DefaultTimeouts {
         create: Duration::from_mins(20),
@@ -64,27 +67,24 @@ impl Resource for BackupResource {
         plan::create(cx, config, plan).await
     }
 
-    async fn plan_update(
+    fn plan_update(
         &self,
         cx: &PlanContext<ProviderData>,
         _private: Option<&()>,
         prior: &BackupModel,
         config: &BackupModel,
         plan: &mut BackupModel,
-    ) -> Result<ReplacementKey, Diagnostics> {
-        plan::update(cx, prior, config, plan)?;
-        Ok(ReplacementKey::default())
+    ) -> impl Future<Output = Result<ReplacementKey, Diagnostics>> {
+        ready(plan::update(cx, prior, config, plan).map(|()| ReplacementKey::default()))
     }
 
-    async fn plan_destroy(
+    fn plan_destroy(
         &self,
         cx: &PlanContext<ProviderData>,
         _private: Option<&()>,
         prior: &BackupModel,
-    ) -> Result<ReplacementKey, Diagnostics> {
-        plan::check_protection(prior)?;
-        ownership::plan_destroy(cx, ResourceKind::Backup, prior.id.require("id")?)?;
-        Ok(ReplacementKey::default())
+    ) -> impl Future<Output = Result<ReplacementKey, Diagnostics>> {
+        ready(plan::destroy(cx, prior))
     }
 
     async fn create(

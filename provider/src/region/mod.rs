@@ -22,12 +22,13 @@ mod state;
 mod update;
 mod validators;
 
+use std::future::ready;
 use std::time::Duration;
 
-use clouds::{ResourceKind, shared_read};
+use clouds::shared_read;
 use tf_provider::{ApplyContext, DefaultTimeouts, Diagnostics, PlanContext, ReadContext, Resource};
 
-use crate::ownership::{self, ReplacementKey};
+use crate::ownership::ReplacementKey;
 use crate::provider_data::ProviderData;
 use model::RegionModel;
 
@@ -38,6 +39,8 @@ pub(crate) struct RegionResource;
 
 impl Resource for RegionResource {
     const NAME: &'static str = "region";
+    const SCHEMA_VERSION: i64 = 0;
+    const PRIVATE_VERSION: u32 = 1;
     const RESUMES_CREATE: bool = true;
     const TIMEOUTS: DefaultTimeouts = DefaultTimeouts {
         create: Duration::from_mins(30),
@@ -79,17 +82,13 @@ impl Resource for RegionResource {
         Ok(ReplacementKey::default())
     }
 
-    async fn plan_destroy(
+    fn plan_destroy(
         &self,
         cx: &PlanContext<ProviderData>,
         _private: Option<&()>,
         prior: &RegionModel,
-    ) -> Result<ReplacementKey, Diagnostics> {
-        cx.provider_data
-            .safeguards
-            .require_global_services("delete a region")?;
-        ownership::plan_destroy(cx, ResourceKind::Region, prior.id.require("id")?)?;
-        Ok(ReplacementKey::default())
+    ) -> impl Future<Output = Result<ReplacementKey, Diagnostics>> {
+        ready(plan::destroy(cx, prior))
     }
 
     async fn create(

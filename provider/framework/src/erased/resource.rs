@@ -1,10 +1,12 @@
 //! Decodes requests for a [`Resource`], runs its operations with their timeouts, checks the results
 //! against Terraform's rules, and encodes them.
 
+use std::cmp::Ordering;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
+use serde::Deserialize as _;
 use serde_json::{Map as JsonMap, Value as Json};
 
 use super::{
@@ -247,9 +249,9 @@ impl<R: Resource> ResourceAdapter<R> {
         request: &PlanRequest,
     ) -> Result<PlanResponse, Diagnostics> {
         let PlanRequest { prior, config, .. } = request;
-        let (prior_private, _) = Self::decode_private(&request.private)?;
+        let prior_private = self.private_state(decode_data(&request.private)?)?;
         let encode_private = |planned_private: &R::PlannedPrivate| {
-            private::encode_plan(prior_private.as_ref(), planned_private)
+            private::encode_plan(R::PRIVATE_VERSION, prior_private.as_ref(), planned_private)
                 .map_err(|error| unencodable_private(&error))
         };
         if config.is_null() {
@@ -387,19 +389,20 @@ impl<R: Resource> ResourceAdapter<R> {
         action: Action,
         request: ApplyRequest,
     ) -> Result<EncodedState, Diagnostics> {
-        let plan_errors = private::decode_errors(&request.private);
-        if !plan_errors.is_empty() {
+        let data = decode_data(&request.private)?;
+        if !data.errors.is_empty() {
             let detail = format!(
                 "{}\n\nThis resource was not changed. The plan showed this error as a warning, \
                  because the provider took the command for a destroy. Fix the error above, then \
                  apply again.",
-                plan_errors.join("\n")
+                data.errors.join("\n")
             );
             return Err(Diagnostic::error("The planned change is not possible")
                 .detail(detail)
                 .into());
         }
-        let (prior_private, planned_private) = Self::decode_private(&request.private)?;
+        let planned_private = data.planned().map_err(|error| invalid_private(&error))?;
+        let prior_private = self.private_state(data)?;
         let ApplyRequest {
             prior,
             planned,
@@ -453,7 +456,7 @@ impl<R: Resource> ResourceAdapter<R> {
         };
         let result = runner
             .run(async {
-                let (prior_private, _) = Self::decode_private(&prior.private)?;
+                let prior_private = self.private_state(decode_data(&prior.private)?)?;
                 let prior_model = decode(prior.state.clone())?;
                 match self.resource.read(&cx, prior_private, prior_model).await? {
                     Some((model, new_private)) => {
@@ -506,12 +509,19 @@ impl<R: Resource> ResourceAdapter<R> {
         )
     }
 
-    fn decode_private(
-        bytes: &[u8],
-    ) -> Result<(Option<R::Private>, R::PlannedPrivate), Diagnostics> {
-        let (private, planned_private) = private::decode::<_, R::PlannedPrivate>(bytes)
-            .map_err(|error| invalid_private(&error))?;
-        Ok((private, planned_private.unwrap_or_default()))
+    /// Returns the private state in its current version. Terraform's own upgrade never sees it.
+    fn private_state(&self, data: private::Data) -> Result<Option<R::Private>, Diagnostics> {
+        let Some(stored) = data.private else {
+            return Ok(None);
+        };
+        let current = match data.version.cmp(&R::PRIVATE_VERSION) {
+            Ordering::Less => self.resource.upgrade_private(data.version, stored),
+            Ordering::Equal => stored,
+            Ordering::Greater => return Err(newer_private(data.version, R::PRIVATE_VERSION)),
+        };
+        R::Private::deserialize(&current)
+            .map(Some)
+            .map_err(|error| invalid_private(&error))
     }
 
     fn encode_state(
@@ -522,9 +532,23 @@ impl<R: Resource> ResourceAdapter<R> {
     ) -> Result<EncodedState, Diagnostics> {
         let state = self.stored(reference, &model.to_cty());
         consistency::check_known(&self.block, &state)?;
-        let private = private::encode_state(private).map_err(|e| unencodable_private(&e))?;
+        let private = private::encode_state(R::PRIVATE_VERSION, private)
+            .map_err(|error| unencodable_private(&error))?;
         Ok(EncodedState { state, private })
     }
+}
+
+fn decode_data(bytes: &[u8]) -> Result<private::Data, Diagnostics> {
+    private::Data::decode(bytes).map_err(|error| invalid_private(&error))
+}
+
+fn newer_private(version: u32, current: u32) -> Diagnostics {
+    Diagnostic::error("The private state requires a newer provider")
+        .detail(format!(
+            "The private state of this resource has version {version}, but this version of the \
+             provider supports at most {current}. Upgrade the provider."
+        ))
+        .into()
 }
 
 fn invalid_private(error: &serde_json::Error) -> Diagnostics {
@@ -532,7 +556,7 @@ fn invalid_private(error: &serde_json::Error) -> Diagnostics {
         .detail(format!(
             "The private state of this resource does not have the format that this version of \
              the provider expects: {error}. If a newer version of the provider wrote it, use that \
-             version."
+             version. Otherwise, restore an earlier version of the state."
         ))
         .into()
 }

@@ -23,6 +23,7 @@ use crate::cluster::spec::cluster::Spec;
 
 /// The secrets of a cluster. The type has no `Debug`, so that they reach no log.
 #[derive(Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub(crate) struct Keyring {
     /// The secrets. During a rotation, they have the new CAs.
     pub(crate) bundle: SecretsBundle,

@@ -49,6 +49,8 @@ fn for_state((state, private): (ClusterModel, ClusterPrivate)) -> (ClusterModel,
 
 impl Resource for ClusterResource {
     const NAME: &'static str = "cluster";
+    const SCHEMA_VERSION: i64 = 0;
+    const PRIVATE_VERSION: u32 = 1;
     const RESUMES_CREATE: bool = true;
     const TIMEOUTS: DefaultTimeouts = DefaultTimeouts {
         create: Duration::from_hours(1),

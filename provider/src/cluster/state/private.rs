@@ -1,10 +1,17 @@
 //! What Terraform stores in states and plans but does not show.
+//!
+//! The caches in the private state can change their form freely: one that cannot be read is
+//! observed again. Every other field that cannot be read is an error, because the next write would
+//! lose it. So a new field needs a default, and any other change needs a higher `PRIVATE_VERSION`
+//! and a migration in `upgrade_private` of the resource.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use planner::Approval;
 use planner::listed::Erasures;
-use serde::{Deserialize, Serialize};
+use serde::de::{DeserializeOwned, Error as _};
+use serde::{Deserialize, Deserializer, Serialize};
+use serde_json::Value as Json;
 use talos::secrets::SecretsBundle;
 
 use super::known_machines::KnownMachines;
@@ -17,9 +24,10 @@ use crate::ownership::ReplacementKey;
 pub(crate) struct ClusterPrivate {
     /// `None` until the secrets are generated, and in the state of a cluster that uses the secret
     /// store.
-    #[serde(flatten)]
+    #[serde(flatten, deserialize_with = "keyring")]
     pub(crate) keyring: Option<Keyring>,
     /// For the next plan: what the last refresh or complete apply has observed.
+    #[serde(default, deserialize_with = "cache")]
     pub(crate) facts: Option<Facts>,
     /// Whether the last refresh could not read the secrets, and has only assumed the facts.
     #[serde(default)]
@@ -33,8 +41,34 @@ pub(crate) struct ClusterPrivate {
     #[serde(default)]
     pub(crate) inventory_serial: u64,
     /// The attributes with credentials that expire soon.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "cache")]
     pub(crate) expiring: BTreeSet<String>,
+}
+
+/// Reads a value that each refresh observes again. It is empty if it cannot be read.
+fn cache<'de, D: Deserializer<'de>, T: DeserializeOwned + Default>(
+    deserializer: D,
+) -> Result<T, D::Error> {
+    Ok(T::deserialize(&Json::deserialize(deserializer)?).unwrap_or_default())
+}
+
+/// Reads the keyring from all remaining fields. Serde itself would take a damaged keyring for none,
+/// and drop unknown fields.
+fn keyring<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Keyring>, D::Error> {
+    let fields = serde_json::Map::deserialize(deserializer)?;
+    if fields.is_empty() {
+        return Ok(None);
+    }
+    // Serde's own message can quote a secret.
+    let names: Vec<String> = fields.keys().map(|name| format!("`{name}`")).collect();
+    Keyring::deserialize(&Json::Object(fields))
+        .map(Some)
+        .map_err(|_| {
+            let names = clouds::list(&names);
+            D::Error::custom(format!(
+                "something in {names} is unknown, missing or damaged"
+            ))
+        })
 }
 
 impl ClusterPrivate {
@@ -75,4 +109,59 @@ pub(crate) struct PlannedPrivate {
     /// The value of `erased_disks`, if the plan had to leave it unknown.
     #[serde(default)]
     pub(crate) erased_disks: BTreeMap<String, String>,
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    /// Returns a private state with secrets and facts, after a change of its JSON.
+    fn read(change: impl FnOnce(&mut Json)) -> serde_json::Result<ClusterPrivate> {
+        let keyring = Keyring::new(SecretsBundle::generate().unwrap(), 0);
+        let mut stored = json!(ClusterPrivate::new(keyring));
+        stored["inventory_serial"] = json!(7);
+        stored["facts"] = json!({
+            "machines": [], "groups": [], "detached": [], "zones": {}, "api_responds": true,
+            "is_etcd_full": false, "has_ready_nodes": true, "has_lost_nodes": false,
+        });
+        change(&mut stored);
+        ClusterPrivate::deserialize(&stored)
+    }
+
+    fn remove(object: &mut Json, name: &str) {
+        object.as_object_mut().unwrap().remove(name).unwrap();
+    }
+
+    #[test]
+    fn a_cache_that_cannot_be_read_counts_as_none() {
+        assert!(read(|_| {}).unwrap().facts.is_some());
+        let private = read(|stored| {
+            remove(&mut stored["facts"], "has_lost_nodes");
+            stored["expiring"] = json!(1);
+        })
+        .unwrap();
+        assert!(private.facts.is_none() && private.keyring.is_some());
+        assert_eq!(private.inventory_serial, 7);
+    }
+
+    #[test]
+    fn nothing_else_is_dropped() {
+        let changes: [fn(&mut Json); 5] = [
+            |stored| stored["added"] = json!(true),
+            |stored| stored["bundle"]["added"] = json!(true),
+            |stored| stored["generation"] = json!("a private key"),
+            |stored| remove(&mut stored["bundle"], "etcd"),
+            |stored| stored["machines"] = json!([]),
+        ];
+        for change in changes {
+            let error = read(change).err().unwrap().to_string();
+            assert!(!error.contains("a private key"), "{error}");
+        }
+        let mut without_secrets = json!(ClusterPrivate::default());
+        assert!(ClusterPrivate::deserialize(&without_secrets).is_ok());
+        without_secrets["added"] = json!(true);
+        assert!(ClusterPrivate::deserialize(&without_secrets).is_err());
+    }
 }

@@ -39,7 +39,7 @@ async fn creates_return_state_and_private_state() {
     );
     assert_eq!(
         serde_json::from_slice::<Json>(&state.private).unwrap(),
-        json!({ "private": { "secret": "planned by create" } })
+        json!({ "version": 2, "private": { "secret": "planned by create" } })
     );
     let (read, private) = client.read(&state.state, &state.private).await;
     assert_eq!((read, private), (state.state, state.private));
@@ -447,6 +447,27 @@ async fn rejects_states_that_it_cannot_upgrade() {
         ),
         "{older}"
     );
+}
+
+#[tokio::test]
+async fn upgrades_older_private_states_and_refuses_newer_ones() {
+    let mut client = Client::start_configured().await;
+    let config = note(&json!({}));
+    let State { state, private, .. } = client.create(&config).await;
+    let first = json!({ "private": "planned by create" }).to_string();
+    assert_eq!(client.read(&state, first.as_bytes()).await.1, private);
+
+    let newer = json!({ "version": 3, "private": { "secret": "a" } }).to_string();
+    for config in [config, Json::Null] {
+        let errors = client
+            .plan(&state, &config, newer.as_bytes())
+            .await
+            .diagnostics;
+        assert!(
+            errors.contains("has version 3, but this version"),
+            "{errors}"
+        );
+    }
 }
 
 #[tokio::test]

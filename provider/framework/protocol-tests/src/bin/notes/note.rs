@@ -85,11 +85,17 @@ impl NoteResource {
 impl Resource for NoteResource {
     const NAME: &'static str = "note";
     const SCHEMA_VERSION: i64 = 1;
+    const PRIVATE_VERSION: u32 = 2;
     const TIMEOUTS: DefaultTimeouts = DefaultTimeouts::all(Duration::from_mins(1));
     type ProviderData = Directory;
     type Model = Note;
     type Private = Private;
     type PlannedPrivate = PlannedPrivate;
+
+    /// The first version was only the secret.
+    fn upgrade_private(&self, _: u32, private: serde_json::Value) -> serde_json::Value {
+        serde_json::json!({ "secret": private })
+    }
 
     fn validate(&self, config: &Note, diagnostics: &mut Diagnostics) {
         if let (Some(name), Some(text)) = (config.name.as_str(), config.text.as_str())
