@@ -137,6 +137,9 @@ fn detail(error: &Error, next_run: &str) -> String {
                  too. Then import it here."
             )
         }
+        Error::NewerVersion { .. } => {
+            format!("{error}. It was not changed.\n\nUpgrade the provider.")
+        }
         Error::Timeout {
             object,
             awaited,

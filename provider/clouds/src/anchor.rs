@@ -83,6 +83,25 @@ impl AnchorResource {
             .is_some_and(|id| id.0 == ownership_id)
     }
 
+    /// Fails if this release must leave the resource alone.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::NewerVersion`] if it does not know the anchor's [`tags::VERSION`].
+    pub fn check_version(&self) -> Result<()> {
+        let is_known = |version: &str| {
+            let number = version.parse::<u32>();
+            number.is_ok_and(|number| number <= tags::CURRENT_VERSION)
+        };
+        match self.tags.get(tags::VERSION) {
+            Some(version) if !is_known(version) => Err(Error::NewerVersion {
+                object: self.description(),
+                version: version.clone(),
+            }),
+            _ => Ok(()),
+        }
+    }
+
     /// Describes the resource for messages.
     pub fn description(&self) -> String {
         format!(

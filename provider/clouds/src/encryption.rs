@@ -14,6 +14,8 @@ use crate::{Error, Result};
 /// The environment variable with the user's key.
 pub const VARIABLE: &str = "INFERADB_ENCRYPTION_KEY";
 
+/// The start of the header in every version. The number of the version follows.
+const HEADER_START: &[u8] = b"inferadb-encrypted-v";
 const HEADER: &[u8] = b"inferadb-encrypted-v1\n";
 const SALT_LENGTH: usize = 32;
 /// The key is not stretched, so it must not be a password.
@@ -124,16 +126,17 @@ fn invalid(problem: &str) -> Error {
     }
 }
 
-/// Returns whether a file has the format of [`EncryptionKey::encrypt`].
+/// Returns whether a file has the format of [`EncryptionKey::encrypt`], in any version.
 pub fn is_encrypted(file: &[u8]) -> bool {
-    file.starts_with(HEADER)
+    file.starts_with(HEADER_START)
 }
 
 /// Returns the content of a file, which need not be encrypted. `object` names it in errors.
 ///
 /// # Errors
 ///
-/// [`Error::Denied`] without a key, and [`Error::Settings`] with the wrong one.
+/// [`Error::Denied`] without a key, [`Error::Settings`] with the wrong one, and
+/// [`Error::NewerVersion`] for another header.
 pub fn decrypt(file: &[u8], object: &str) -> Result<Zeroizing<Vec<u8>>> {
     decrypt_with(EncryptionKey::from_environment()?.as_ref(), file, object)
 }
@@ -143,9 +146,16 @@ fn decrypt_with(
     file: &[u8],
     object: &str,
 ) -> Result<Zeroizing<Vec<u8>>> {
-    let Some(body) = file.strip_prefix(HEADER) else {
+    let Some(versioned) = file.strip_prefix(HEADER_START) else {
         return Ok(Zeroizing::new(file.to_vec()));
     };
+    let body = file.strip_prefix(HEADER).ok_or_else(|| {
+        let digits = versioned.iter().copied().take_while(u8::is_ascii_digit);
+        Error::NewerVersion {
+            object: object.to_owned(),
+            version: digits.map(char::from).collect(),
+        }
+    })?;
     let key = key.ok_or_else(|| Error::Denied {
         operation: "decryption",
         object: object.to_owned(),
@@ -182,6 +192,14 @@ mod tests {
             assert!(decrypt_with(Some(&key("a")), &changed, "it").is_err());
             assert!(decrypt_with(Some(&key("a")), &file[..position], "it").is_err());
         }
+    }
+
+    #[test]
+    fn a_newer_version_is_no_plain_text() {
+        let file = b"inferadb-encrypted-v2\nsealed";
+        assert!(is_encrypted(file));
+        let result = decrypt_with(None, file, "it");
+        assert!(matches!(result, Err(Error::NewerVersion { version, .. }) if version == "2"));
     }
 
     #[test]

@@ -132,6 +132,14 @@ pub enum Error {
         /// Ownership ID of the anchor.
         owner: Option<String>,
     },
+    /// Something stored has a version that this release does not know.
+    #[error("{object} has version `{version}`, which needs a newer release of the provider")]
+    NewerVersion {
+        /// What is stored.
+        object: String,
+        /// Its version.
+        version: String,
+    },
     /// A change did not complete in time.
     #[error("timeout after {seconds} s while waiting for {object} to be {awaited}")]
     Timeout {

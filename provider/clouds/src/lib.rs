@@ -4,7 +4,7 @@
 //! repeated after an interruption. Each cloud has a crate that implements it, such as `clouds-aws`.
 //! [`aws`], [`digitalocean`], [`docker`], [`gcp`] and [`metal`] have only what is known without a
 //! connection, so this crate needs no SDK. [`backoff`], [`directory_bucket`], [`poll`],
-//! [`shared_read`] and [`tags`] are for the implementations.
+//! [`shared_read`], [`stored`] and [`tags`] are for the implementations.
 //!
 //! These crates use neither Terraform's protocol nor Talos' API: a machine boots a Talos image with
 //! the user data that it is given.
@@ -45,6 +45,7 @@ mod region;
 mod resource_kind;
 mod secrets;
 pub mod shared_read;
+pub mod stored;
 pub mod tags;
 mod token_issuer;
 mod user_data;

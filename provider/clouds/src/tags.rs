@@ -28,6 +28,15 @@ pub const PROTECTED: &str = "inferadb.com/deletion-protection";
 pub const KEPT: &str = "inferadb.com/kept";
 /// Creation time in milliseconds since 1970, to prefer the older of two. On anchors.
 pub const CREATED: &str = "inferadb.com/created";
+/// Version of all that the provider stores for a resource: its anchor, its files, and the tags of its
+/// objects. On anchors. An anchor without the tag has version 1.
+///
+/// A release that changes what any of these mean raises [`CURRENT_VERSION`], and tags the anchor
+/// before it writes the new form. Older releases then leave the resource alone. While the version is
+/// 1, anchors with little room go without the tag: those on AWS, and the VPCs on DigitalOcean.
+pub const VERSION: &str = "inferadb.com/version";
+/// Value of [`VERSION`] that this release writes.
+pub const CURRENT_VERSION: u32 = 1;
 /// Name of the cluster. On all of its objects.
 pub const CLUSTER: &str = "inferadb.com/cluster";
 /// Role in the cluster. On machines.
@@ -58,6 +67,11 @@ pub const fn kind_name(kind: ResourceKind) -> &'static str {
         ResourceKind::Cluster => "cluster",
         ResourceKind::Backup => "backup",
     }
+}
+
+/// Returns the tag [`VERSION`] of a new anchor.
+pub fn current_version() -> (String, String) {
+    (VERSION.to_owned(), CURRENT_VERSION.to_string())
 }
 
 /// Returns the tags that start with [`PREFIX`].

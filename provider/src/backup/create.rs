@@ -114,10 +114,7 @@ async fn adopt_existing(
 ) -> Result<Option<AnchorResource>, Diagnostics> {
     let summary = format!("Cannot create backup store `{id}`");
     let failed = |error: clouds::Error| diagnostics::apply_error(&summary, &error);
-    let anchor = cloud
-        .anchor(ResourceKind::Backup, &id.name)
-        .await
-        .map_err(failed)?;
+    let anchor = ownership::backup(cloud, &id.name).await.map_err(failed)?;
     check_bucket_name(id, anchor.as_slice())?;
     let (anchor, duplicates) =
         match ownership::decide(anchor.as_slice(), &id.region.scope(), &id.name) {

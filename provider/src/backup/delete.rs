@@ -1,6 +1,6 @@
 //! Deletes a backup store. Deletes objects only with `force_destroy = true` in the state.
 
-use clouds::{OwnershipId, ResourceKind};
+use clouds::OwnershipId;
 use tf_provider::{ApplyContext, Diagnostic, Diagnostics, path};
 
 use super::BackupResource;
@@ -10,7 +10,7 @@ use super::plan::check_protection;
 use super::state::{member_id, replacement_key};
 use crate::deletion_protection;
 use crate::diagnostics;
-use crate::ownership::ReplacementKey;
+use crate::ownership::{self, ReplacementKey};
 
 pub(super) async fn delete(
     cx: &ApplyContext<BackupResource>,
@@ -39,10 +39,7 @@ pub(super) async fn delete(
     let failed = |error: clouds::Error| delete_error(&summary, &error, force);
 
     let ownership_id = OwnershipId(prior.ownership_id.require("ownership_id")?.clone());
-    let anchor = cloud
-        .anchor(ResourceKind::Backup, &id.name)
-        .await
-        .map_err(failed)?;
+    let anchor = ownership::backup(cloud, &id.name).await.map_err(failed)?;
     let Some(anchor) = anchor
         .as_ref()
         .filter(|anchor| anchor.is_owned_by(&ownership_id.0))

@@ -1,6 +1,6 @@
 //! Refreshes the state of a backup store from the cloud.
 
-use clouds::{Error, ResourceKind};
+use clouds::Error;
 use tf_provider::{Diagnostics, ReadContext, Value};
 
 use super::model::BackupModel;
@@ -30,9 +30,7 @@ pub(super) async fn read(
     let unrecognized =
         || ownership::unrecognized(&id.to_string(), &format!("Bucket `{}`", id.name));
     let ownership_id = state.ownership_id.require("ownership_id")?;
-    let anchor = connection
-        .cloud
-        .anchor(ResourceKind::Backup, &id.name)
+    let anchor = ownership::backup(&*connection.cloud, &id.name)
         .await
         .map_err(failed)?;
     let Some(anchor) = anchor

@@ -32,10 +32,7 @@ pub(super) async fn update(
     let summary = format!("Cannot update backup store `{id}`");
     let failed = |error: clouds::Error| diagnostics::apply_error(&summary, &error);
     let ownership_id = OwnershipId(prior.ownership_id.require("ownership_id")?.clone());
-    let anchor = cloud
-        .anchor(ResourceKind::Backup, &id.name)
-        .await
-        .map_err(failed)?;
+    let anchor = ownership::backup(cloud, &id.name).await.map_err(failed)?;
     let anchor = anchor
         .as_ref()
         .filter(|anchor| anchor.is_owned_by(&ownership_id.0))

@@ -3,7 +3,7 @@
 //! Whoever can list objects can read their tags, including the ownership ID, and put them on
 //! another object. So tags only select candidates. What the cloud itself reports decides between
 //! them: the ID that the state has recorded, and the network. If two candidates remain, the lookup
-//! fails.
+//! fails. It also fails if a newer release has raised the version of the anchor that it finds.
 
 use clouds::{AnchorResource, Cloud, Error, ResourceKind, Result, Scope};
 
@@ -37,6 +37,12 @@ pub(crate) async fn owned_region(
             && network_id.is_none_or(|id| anchor.network_id.as_deref() == Some(id))
     });
     only(anchors)
+}
+
+/// Finds the backup store with this bucket, whoever owns it.
+pub(crate) async fn backup(cloud: &dyn Cloud, bucket: &str) -> Result<Option<AnchorResource>> {
+    let anchor = cloud.anchor(ResourceKind::Backup, bucket).await?;
+    only(anchor.into_iter().collect())
 }
 
 /// Finds the anchor of an existing resource without a state.
@@ -91,6 +97,9 @@ async fn regions(cloud: &dyn Cloud, scope: &Scope) -> Result<Vec<AnchorResource>
 
 fn only(mut candidates: Vec<AnchorResource>) -> Result<Option<AnchorResource>> {
     let [first, _, ..] = candidates.as_slice() else {
+        candidates
+            .iter()
+            .try_for_each(AnchorResource::check_version)?;
         return Ok(candidates.pop());
     };
     let describe = |anchor: &AnchorResource| match &anchor.network_id {

@@ -25,7 +25,7 @@ use clouds::{AnchorResource, AnchorTag, Cloud, OwnershipId, ResourceKind, Scope}
 use serde::{Deserialize, Serialize};
 use tf_provider::{Diagnostic, Diagnostics, PlanContext, path};
 
-pub(crate) use self::lookup::{clusters, find, owned_cluster, owned_region, region};
+pub(crate) use self::lookup::{backup, clusters, find, owned_cluster, owned_region, region};
 use crate::destructive_plans::Existing;
 use crate::diagnostics;
 use crate::names::resource_type;
@@ -334,8 +334,7 @@ pub(crate) async fn adopt(
         resource_type(anchor.kind),
         anchor.name
     );
-    cloud
-        .tag_anchor(anchor, &AnchorTag::Owner(ownership_id.clone()))
+    take_over(cloud, anchor, ownership_id)
         .await
         .map_err(|error| diagnostics::apply_error(&summary, &error))?;
     for duplicate in duplicates {
@@ -350,15 +349,23 @@ pub(crate) async fn adopt(
     Ok(())
 }
 
+async fn take_over(
+    cloud: &dyn Cloud,
+    anchor: &AnchorResource,
+    ownership_id: &OwnershipId,
+) -> Result<(), clouds::Error> {
+    anchor.check_version()?;
+    let owner = AnchorTag::Owner(ownership_id.clone());
+    cloud.tag_anchor(anchor, &owner).await
+}
+
 /// Deletes an unfinished resource that no state manages. Objects in a bucket are not deleted.
 pub(crate) async fn delete_unfinished(
     cloud: &dyn Cloud,
     anchor: &AnchorResource,
 ) -> Result<(), clouds::Error> {
     let ownership_id = OwnershipId::random();
-    cloud
-        .tag_anchor(anchor, &AnchorTag::Owner(ownership_id.clone()))
-        .await?;
+    take_over(cloud, anchor, &ownership_id).await?;
     match anchor.kind {
         ResourceKind::Region => cloud.delete_region(&anchor.id, &ownership_id).await,
         ResourceKind::Cluster => {
@@ -500,9 +507,7 @@ mod tests {
                 &outcome,
                 is_in_own_state,
             );
-            warning
-                .map(|warning| warning.to_string())
-                .unwrap_or_default()
+            warning.map_or_default(|warning| warning.to_string())
         };
         insta::assert_snapshot!(
             check(&anchor("vpc-1", false), resumes(), false),

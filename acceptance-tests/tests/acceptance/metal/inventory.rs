@@ -5,6 +5,7 @@ use std::path::Path;
 
 use acceptance_macros::acceptance;
 use sandbox::ledger::{Fault, Injection, Matcher};
+use serde_json::{Value as Json, json};
 use talos::client::{Client, Identity};
 use talos::secrets::SecretsBundle;
 use terraform_driver::Kind;
@@ -34,6 +35,37 @@ pub(super) fn files(folder: &Path) -> Vec<String> {
         .unwrap()
         .flat_map(of_entry)
         .collect()
+}
+
+#[acceptance]
+async fn an_inventory_of_a_newer_release_loses_nothing(kind: Kind) {
+    const VERSION: &str = "inferadb.com/version";
+    let mut lab = Lab::with_cluster(kind, 1, 0).await;
+    let folder = lab.inventory().join("clusters/test/lab");
+    let path = folder.join("demo.json");
+    let read = || -> Json { serde_json::from_slice(&std::fs::read(&path).unwrap()).unwrap() };
+    let mut entry = read();
+    entry["added"] = json!(1);
+    entry["anchor"]["added"] = json!(2);
+    std::fs::write(&path, entry.to_string()).unwrap();
+    // Another cluster of the inventory is on the newer release, and must not block this one.
+    entry["anchor"]["name"] = json!("other");
+    entry["anchor"]["tags"] = json!({ VERSION: "2" });
+    std::fs::write(folder.join("other.json"), entry.to_string()).unwrap();
+
+    lab.cluster.extra = "deletion_protection = true".to_owned();
+    lab.apply().await.succeeds();
+    let mut entry = read();
+    let tags = &entry["anchor"]["tags"];
+    assert_eq!(tags["inferadb.com/deletion-protection"], "true");
+    assert_eq!(tags[VERSION], "1");
+    assert_eq!([&entry["added"], &entry["anchor"]["added"]], [1, 2]);
+
+    entry["anchor"]["tags"][VERSION] = json!("2");
+    std::fs::write(&path, entry.to_string()).unwrap();
+    lab.cluster.extra.clear();
+    lab.apply().await.fails().says(&["needs a newer release"]);
+    assert_eq!(read(), entry);
 }
 
 #[acceptance(slow)]

@@ -6,6 +6,7 @@ mod generated_config;
 mod import;
 mod imported_settings;
 mod lost_state;
+mod newer_releases;
 mod query;
 mod refusals;
 mod renames;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use clouds::tags::{self, Tags};
 use clouds::{
-    AnchorApi, AnchorResource, AnchorTag, Error, OwnershipId, ResourceKind, Result, Scope,
+    AnchorApi, AnchorResource, AnchorTag, Bytes, Error, OwnershipId, ResourceKind, Result, Scope,
 };
 use clouds_macros::async_trait;
 use http::Method;
@@ -53,6 +53,7 @@ impl Anchor {
             notes: fields,
             integration: None,
             place: None,
+            original: Bytes::new(),
         };
         Some(Self {
             kind: ResourceKind::Region,

@@ -18,15 +18,14 @@ use std::time::Duration;
 use clouds::shared_read::{SharedRead, SharedReads};
 use clouds::tags::{self, Tags};
 use clouds::{
-    AnchorResource, AnchorTag, Bucket, Error, OwnershipId, ResourceKind, Result, Scope,
-    StoredObject,
+    AnchorResource, AnchorTag, Bucket, Bytes, Error, OwnershipId, ResourceKind, Result, Scope,
+    StoredObject, stored,
 };
 use futures_util::future::try_join_all;
 use http::Method;
 use s3_client::{S3Bucket, S3Client};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use serde_json::json;
 
 use crate::naming;
 
@@ -50,6 +49,9 @@ pub(crate) struct AnchorData {
     /// Only a backup store has it. A cluster belongs to the region of the bucket.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) place: Option<Place>,
+    /// The file that this was read from, for [`stored::encode`].
+    #[serde(skip)]
+    pub(crate) original: Bytes,
 }
 
 /// Where a backup store is, and which region it serves.
@@ -76,10 +78,15 @@ impl AnchorData {
             completion: tags::UNFINISHED.to_owned(),
             protected: false,
             tags: tags.clone(),
-            notes: Tags::new(),
+            notes: Tags::from([tags::current_version()]),
             integration: None,
             place: None,
+            original: Bytes::new(),
         }
+    }
+
+    fn to_file(&self) -> String {
+        stored::encode(self, &self.original).to_string()
     }
 
     pub(crate) fn resource(&self, kind: ResourceKind, scope: &Scope) -> AnchorResource {
@@ -125,6 +132,9 @@ pub(crate) struct RegionData {
     pub(crate) tags: Tags,
     /// The DNS records that the region may have created.
     pub(crate) dns: BTreeSet<DnsEntry>,
+    /// The file that this was read from, for [`stored::encode`].
+    #[serde(skip)]
+    original: Bytes,
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -205,6 +215,7 @@ impl PrivateBuckets {
             .await?
             .into_iter()
             .flatten()
+            .map(|(data, original)| AnchorData { original, ..data })
             .collect())
         };
         self.cache(vpc, kind).get(max_age, read_all).await
@@ -221,10 +232,7 @@ impl PrivateBuckets {
         let request = bucket
             .object("s3:PutObject", Method::PUT, &key(kind, data))
             .header("if-none-match", "*");
-        let written = request
-            .body(json!(data).to_string().as_bytes())
-            .send()
-            .await;
+        let written = request.body(data.to_file().as_bytes()).send().await;
         self.cache(vpc, kind).invalidate();
         match written {
             Err(failure) if failure.status != Some(412) => Err(failure.into()),
@@ -240,7 +248,7 @@ impl PrivateBuckets {
     ) -> Result<()> {
         let written = self
             .bucket(vpc)
-            .put(&key(kind, data), json!(data).to_string().as_bytes(), None)
+            .put(&key(kind, data), data.to_file().as_bytes(), None)
             .await;
         self.cache(vpc, kind).invalidate();
         written
@@ -273,13 +281,14 @@ impl PrivateBuckets {
         let Some(bucket) = self.existing_bucket(vpc).await? else {
             return Ok(None);
         };
-        Ok(Some(read(&bucket, REGION).await?.unwrap_or_default()))
+        let file = read::<RegionData>(&bucket, REGION).await?;
+        let (data, original) = file.unwrap_or_default();
+        Ok(Some(RegionData { original, ..data }))
     }
 
     pub(crate) async fn write_region(&self, vpc: &str, data: &RegionData) -> Result<()> {
-        self.bucket(vpc)
-            .put(REGION, json!(data).to_string().as_bytes(), None)
-            .await
+        let file = stored::encode(data, &data.original).to_string();
+        self.bucket(vpc).put(REGION, file.as_bytes(), None).await
     }
 }
 
@@ -305,11 +314,12 @@ fn key(kind: ResourceKind, data: &AnchorData) -> String {
     format!("{}/{}.json", tags::kind_name(kind), data.name)
 }
 
-async fn read<T: DeserializeOwned>(bucket: &S3Bucket, key: &str) -> Result<Option<T>> {
+/// Returns the value in a file, and the file's content.
+async fn read<T: DeserializeOwned>(bucket: &S3Bucket, key: &str) -> Result<Option<(T, Bytes)>> {
     bucket
         .get(key)
         .await?
-        .map(|content| serde_json::from_slice(&content))
+        .map(|content| serde_json::from_slice::<T>(&content).map(|value| (value, content)))
         .transpose()
         .map_err(|error| Error::Failed {
             operation: "s3:GetObject",

@@ -56,6 +56,7 @@ fn with_current_tags(
     if let Some(ownership_id) = current.ownership_id {
         anchor.ownership_id = Some(OwnershipId(ownership_id));
     }
+    anchor.tags.extend(current.overrides);
     anchor.finished = current.finished;
     if current.restoring && !current.finished {
         anchor

@@ -64,6 +64,7 @@ pub(crate) fn of_anchor(
     labels.insert(tags::NAME.to_owned(), name.to_owned());
     labels.insert(tags::OWNERSHIP_ID.to_owned(), ownership_id.0.clone());
     labels.insert(tags::CREATED.to_owned(), format!("{:013}", now.as_millis()));
+    labels.extend([tags::current_version()]);
     labels
 }
 

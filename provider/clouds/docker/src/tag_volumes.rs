@@ -26,8 +26,8 @@ const RESTORING: &str = "restoring";
 const PROTECTED: &str = "protected";
 /// Type of the volume with the user's tags of an anchor, as labels.
 const USER_TAGS: &str = "tags";
-/// Type of the volume with one tag of a machine.
-const MACHINE_TAG: &str = "tag";
+/// Type of the volume with one tag of a machine or an anchor.
+const SINGLE_TAG: &str = "tag";
 
 /// An object with tag volumes.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -54,6 +54,8 @@ pub(crate) struct ObjectTags {
     /// The user's tags. `None` if they never changed; the anchor's own labels then apply.
     pub(crate) tags: Option<Tags>,
     tags_version: u32,
+    /// Single tags that replace labels. That is how a newer release raises [`tags::VERSION`].
+    pub(crate) overrides: Tags,
 }
 
 impl TaggedObject {
@@ -83,6 +85,7 @@ impl TaggedObject {
                     current.tags_version = version;
                     current.tags = Some(super::labels::user_tags(&volume.labels));
                 }
+                Some(SINGLE_TAG) => current.overrides.extend(single_tag(volume)),
                 _ => {}
             }
         }
@@ -279,16 +282,15 @@ pub(crate) async fn delete_orphans(
 /// Returns the tags of a machine that were set after its creation.
 pub(crate) fn machine_tags(volumes: &[Volume], container: &str) -> Tags {
     let own = volumes.iter().filter(|volume| {
-        volume.labels.get(TAG_TYPE).map(String::as_str) == Some(MACHINE_TAG)
+        volume.labels.get(TAG_TYPE).map(String::as_str) == Some(SINGLE_TAG)
             && volume.labels.get(OBJECT).map(String::as_str) == Some(container)
     });
-    own.filter_map(|volume| {
-        Some((
-            volume.labels.get(KEY)?.clone(),
-            volume.labels.get(VALUE)?.clone(),
-        ))
-    })
-    .collect()
+    own.filter_map(single_tag).collect()
+}
+
+fn single_tag(volume: &Volume) -> Option<(String, String)> {
+    let label = |key| volume.labels.get(key).cloned();
+    label(KEY).zip(label(VALUE))
 }
 
 /// Sets a tag of a machine.
@@ -298,8 +300,8 @@ pub(crate) async fn tag_machine(
     key: &str,
     value: &str,
 ) -> Result<()> {
-    let name = naming::tag_volume(&machine.name, MACHINE_TAG, &naming::digest(key, 12));
-    let mut labels = machine.labels(MACHINE_TAG, value);
+    let name = naming::tag_volume(&machine.name, SINGLE_TAG, &naming::digest(key, 12));
+    let mut labels = machine.labels(SINGLE_TAG, value);
     labels.insert(KEY.to_owned(), key.to_owned());
     for _ in 0..3 {
         let actual = ensure(docker, machine, &name, labels.clone()).await?;
@@ -373,6 +375,15 @@ mod tests {
             ]),
             ObjectTags::default()
         );
+    }
+
+    #[test]
+    fn a_tag_volume_can_raise_the_version_of_an_anchor() {
+        let mut volume = tag_volume(&object(), SINGLE_TAG, "2", None);
+        let key = tags::VERSION.to_owned();
+        volume.labels.insert(KEY.to_owned(), key);
+        let current = object().current_tags(&[volume]);
+        assert_eq!(current.overrides[tags::VERSION], "2");
     }
 
     #[test]

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use clouds::tags::{self, Tags};
 use clouds::{
-    AnchorApi, AnchorResource, AnchorTag, Error, OwnershipId, ResourceKind, Result, Scope,
+    AnchorApi, AnchorResource, AnchorTag, Error, OwnershipId, ResourceKind, Result, Scope, stored,
 };
 use clouds_macros::async_trait;
 use google_cloud_compute_v1::model::{Network, Subnetwork};
@@ -21,6 +21,16 @@ use crate::secrets::{Secret, unreadable};
 use crate::storage::StorageBucket;
 
 const ANNOTATION: &str = "inferadb-anchor";
+
+/// Returns the annotations of a secret in their current form. The anchors of format 1 have their
+/// data under another name, until their next change writes this result.
+fn current_annotations(secret: &Secret) -> Tags {
+    let mut annotations = secret.annotations.clone();
+    if let Some(json) = annotations.remove("inferadb-record") {
+        annotations.entry(ANNOTATION.to_owned()).or_insert(json);
+    }
+    annotations
+}
 
 /// Who owns a resource, and those of its settings that no other object has.
 #[derive(Clone, Default, Deserialize, Serialize)]
@@ -106,7 +116,9 @@ impl AnchorData {
             nonce: format!("{:016x}", rand::random::<u64>()),
             tags: own
                 .map(|(key, value)| (key.to_owned(), value.to_owned()))
-                .into(),
+                .into_iter()
+                .chain([tags::current_version()])
+                .collect(),
             ..Self::default()
         }
     }
@@ -197,12 +209,13 @@ pub(crate) fn owner(kind: ResourceKind, id: &str) -> String {
 impl Anchor {
     /// A damaged annotation is an error, because the resource would otherwise count as deleted.
     fn parse(kind: ResourceKind, secret: &Secret) -> Result<Option<Self>> {
-        let json = secret
-            .annotations
-            .get(ANNOTATION)
-            .filter(|_| secret.id().starts_with(&secret_id(kind, "")));
-        let Some(json) = json else { return Ok(None) };
-        let data: AnchorData = serde_json::from_str(json)
+        if !secret.id().starts_with(&secret_id(kind, "")) {
+            return Ok(None);
+        }
+        let Some(json) = current_annotations(secret).remove(ANNOTATION) else {
+            return Ok(None);
+        };
+        let data: AnchorData = serde_json::from_str(&json)
             .map_err(|error| unreadable(&format!("`{}`", secret.id()), &error))?;
         Ok((secret.id() == secret_id(kind, &data.id)).then(|| Self {
             kind,
@@ -262,9 +275,10 @@ impl Anchor {
             let secret = cloud.secrets.get(id).await?.ok_or_else(|| deleted(id))?;
             let current = Self::parse(self.kind, &secret)?.ok_or_else(|| deleted(id))?;
             let mut changed = current.clone();
-            let mut annotations = secret.annotations.clone();
             change(&mut changed);
-            annotations.insert(ANNOTATION.to_owned(), json!(changed.data).to_string());
+            let mut annotations = current_annotations(&secret);
+            let json = annotations.entry(ANNOTATION.to_owned()).or_default();
+            *json = stored::encode(&changed.data, json.as_bytes()).to_string();
             if (&changed.labels, &annotations) != (&secret.labels, &secret.annotations) {
                 current.owned_by(cloud, owner)?;
                 cloud

@@ -27,7 +27,10 @@ impl Anchor {
             environment: scope.environment.clone(),
             region: scope.region.clone(),
             name: name.to_owned(),
-            tags: Tags::from([(tags::COMPLETION.to_owned(), tags::UNFINISHED.to_owned())]),
+            tags: Tags::from([
+                (tags::COMPLETION.to_owned(), tags::UNFINISHED.to_owned()),
+                tags::current_version(),
+            ]),
         };
         anchor.set(&AnchorTag::Owner(owner.clone()));
         anchor

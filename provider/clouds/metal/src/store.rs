@@ -9,7 +9,7 @@
 //! The part between the folder and the extension is the ID of the anchor.
 
 use clouds::metal::MetalSettings;
-use clouds::{Bucket, Error, Result, directory_bucket};
+use clouds::{Bucket, Error, Result, directory_bucket, stored};
 use futures_util::future::try_join_all;
 use s3_client::{S3Service, s3_bucket};
 use serde::Serialize;
@@ -114,10 +114,7 @@ impl Store {
 
     pub(crate) async fn read<R: Entry>(&self, id: &str) -> Result<Option<R>> {
         let content = self.get(&key::<R>(id)).await?;
-        let entry = content.map(|content| serde_json::from_slice(&content));
-        entry
-            .transpose()
-            .map_err(|error| self.invalid::<R>(id, &error))
+        content.map(|content| self.decode(id, &content)).transpose()
     }
 
     /// Returns all entries of a kind.
@@ -138,15 +135,17 @@ impl Store {
         change: impl FnOnce(&mut Option<R>) -> Result<T>,
     ) -> Result<T> {
         let _guard = self.changing.lock().await;
-        let before = self.read::<R>(id).await?;
+        let original = self.get(&key::<R>(id)).await?;
+        let before = original.as_ref().map(|content| self.decode(id, content));
+        let before: Option<R> = before.transpose()?;
         let mut entry = before.clone();
         let result = change(&mut entry)?;
         match entry {
             _ if entry == before => {}
             None => self.bucket.delete(&[key::<R>(id)]).await?,
             Some(entry) => {
-                let content = serde_json::to_vec_pretty(&entry);
-                let content = content.map_err(|error| self.invalid::<R>(id, &error))?;
+                let json = stored::encode(&entry, &original.unwrap_or_default());
+                let content = format!("{json:#}").into_bytes();
                 self.bucket.put(&key::<R>(id), &content, None).await?;
             }
         }
@@ -172,13 +171,13 @@ impl Store {
         format!("`{}/{}`", self.location, key::<R>(id))
     }
 
-    fn invalid<R: Entry>(&self, id: &str, error: &serde_json::Error) -> Error {
-        Error::Failed {
+    fn decode<R: Entry>(&self, id: &str, content: &[u8]) -> Result<R> {
+        serde_json::from_slice(content).map_err(|error| Error::Failed {
             operation: "decoding",
             object: self.describe::<R>(id),
             message: format!(
                 "it is not an entry of this provider ({error}). Restore it, or move it away"
             ),
-        }
+        })
     }
 }

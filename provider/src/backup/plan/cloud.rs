@@ -1,6 +1,6 @@
 //! Checks that read the cloud.
 
-use clouds::{AnchorResource, ResourceKind};
+use clouds::AnchorResource;
 use tf_provider::{Diagnostic, Diagnostics, PlanContext, path};
 
 use crate::diagnostics;
@@ -14,9 +14,7 @@ pub(super) async fn check_existing(
     connection: &Connection,
     id: &MemberId,
 ) -> Result<(), Diagnostics> {
-    let anchor = connection
-        .cloud
-        .anchor(ResourceKind::Backup, &id.name)
+    let anchor = ownership::backup(&*connection.cloud, &id.name)
         .await
         .map_err(|error| {
             diagnostics::read_error("Cannot check whether the bucket exists", &error)

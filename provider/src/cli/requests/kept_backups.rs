@@ -1,10 +1,10 @@
 //! Deletes a backup store that no Terraform state manages any more.
 
-use clouds::{Cloud, CloudRegion, ResourceKind};
+use clouds::{Cloud, CloudRegion};
 use tf_provider::Diagnostic;
 
-use crate::deletion_protection;
 use crate::diagnostics::delete_error;
+use crate::{deletion_protection, ownership};
 
 pub(super) async fn delete(
     cloud: &dyn Cloud,
@@ -13,7 +13,7 @@ pub(super) async fn delete(
 ) -> Result<(), Diagnostic> {
     let summary = format!("Cannot delete backup store `{bucket}`");
     let failed = |error: clouds::Error| delete_error(&summary, &error);
-    let anchor = cloud.anchor(ResourceKind::Backup, bucket).await;
+    let anchor = ownership::backup(cloud, bucket).await;
     let Some(anchor) = anchor.map_err(failed)? else {
         let detail = format!("The account has none with this name in `{location}`.");
         return Err(Diagnostic::error(summary).detail(detail));

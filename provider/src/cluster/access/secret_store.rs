@@ -5,7 +5,7 @@
 //! CAs in the user data, as it does after a kill.
 
 use clouds::{AnchorResource, AnchorTag, Cloud};
-use talos::secrets::SecretsBundle;
+use talos::secrets::{SecretsBundle, SecretsError};
 use tf_provider::Diagnostics;
 
 use super::keyring::Keyring;
@@ -45,10 +45,18 @@ pub(super) async fn read(
         Err(error @ clouds::Error::Denied { .. }) => return Ok(Stored::Denied(error)),
         other => other.map_err(|error| unreadable(anchor, &error))?,
     };
-    let keyring = file.and_then(|file| {
-        let (bundle, details) = SecretsBundle::from_file(&file).ok()?;
-        Some(Keyring::new(bundle, details.ca_generation?))
-    });
+    let keyring = match file.map(|file| SecretsBundle::from_file(&file)) {
+        Some(Ok((bundle, details))) => details
+            .ca_generation
+            .map(|generation| Keyring::new(bundle, generation)),
+        // It must not count as missing, because the apply would then overwrite it.
+        Some(Err(SecretsError::NewerVersion(version))) => {
+            let object = "the copy in the secret store".to_owned();
+            let error = clouds::Error::NewerVersion { object, version };
+            return Err(unreadable(anchor, &error));
+        }
+        Some(Err(_)) | None => None,
+    };
     Ok(keyring.map_or(Stored::Missing, |it| Stored::Keyring(Box::new(it))))
 }
 

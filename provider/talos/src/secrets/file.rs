@@ -15,6 +15,9 @@ const CAPACITY: usize = 32 * 1024;
 
 /// Our addition to the format, which `talosctl` ignores.
 const SECTION: &str = "inferadb";
+/// The key of the file's version. A file without it has version 1.
+const VERSION: &str = "version";
+const CURRENT_VERSION: &str = "1";
 const CONTRACT: &str = "configContract";
 const POD_CIDR: &str = "podCidr";
 const SERVICE_CIDR: &str = "serviceCidr";
@@ -85,6 +88,7 @@ impl SecretsBundle {
         add(&[SECTION, ":\n"]);
         let contract = cluster.config_contract.as_ref().map(ToString::to_string);
         for (name, value) in [
+            (VERSION, &Some(CURRENT_VERSION.to_owned())),
             (CONTRACT, &contract),
             (POD_CIDR, &cluster.pod_cidr),
             (SERVICE_CIDR, &cluster.service_cidr),
@@ -109,6 +113,10 @@ impl SecretsBundle {
         let file = documents
             .first()
             .ok_or(SecretsError::Incomplete("content"))?;
+        let detail = |name| text_at(file, &[SECTION, name]).map(|text| text.to_string());
+        if let Some(version) = detail(VERSION).filter(|version| version != CURRENT_VERSION) {
+            return Err(SecretsError::NewerVersion(version));
+        }
         let text = |path: &[&str], what| text_at(file, path).ok_or(SecretsError::Incomplete(what));
         let secrets = Self {
             cluster_id: text(&["cluster", "id"], "cluster ID")?.to_string(),
@@ -130,7 +138,6 @@ impl SecretsBundle {
                 .ok_or(SecretsError::Incomplete("service account key"))?,
             os: pair(file, "os", "certificate authority of Talos")?,
         };
-        let detail = |name| text_at(file, &[SECTION, name]).map(|text| text.to_string());
         let config_contract = match detail(CONTRACT) {
             Some(text) => Some(
                 TalosVersion::parse(&text).map_err(|_| SecretsError::UnsupportedContract(text))?,
@@ -191,6 +198,17 @@ mod tests {
             SecretsBundle::from_file(of_talosctl.as_bytes())
                 .is_ok_and(|(_, cluster)| cluster == ClusterDetails::default())
         );
+    }
+
+    #[test]
+    fn refuses_a_newer_version() {
+        let secrets = SecretsBundle::generate().expect("secrets");
+        let file = secrets.to_file(&ClusterDetails::default());
+        for version in ["version: \"2\"", "version: 2"] {
+            let newer = file.replace("version: \"1\"", version);
+            let result = SecretsBundle::from_file(newer.as_bytes());
+            assert!(matches!(result, Err(SecretsError::NewerVersion(_))));
+        }
     }
 
     #[test]

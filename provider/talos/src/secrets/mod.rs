@@ -41,6 +41,9 @@ pub enum SecretsError {
     /// A file with secrets is for a Talos version that this crate cannot configure.
     #[error("its config contract `{0}` is not supported")]
     UnsupportedContract(String),
+    /// A file with secrets has a version that this crate does not know.
+    #[error("it has version `{0}`, which needs a newer release of the provider")]
+    NewerVersion(String),
     /// A file with secrets is incomplete.
     #[error("the secrets have no {0}")]
     Incomplete(&'static str),
@@ -60,6 +63,7 @@ impl From<YamlError> for SecretsError {
 
 /// All secrets of a cluster. Has neither `Debug` nor `Display`.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct SecretsBundle {
     /// The cluster ID at the discovery service: 32 random bytes, URL-safe base64.
     pub(crate) cluster_id: String,
@@ -87,6 +91,7 @@ pub struct SecretsBundle {
 
 /// The certificates of the CAs that a rotation replaces, as PEM.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct CaCertificates {
     /// The CA of the Talos API.
     pub talos: String,

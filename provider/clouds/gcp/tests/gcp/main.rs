@@ -10,3 +10,4 @@ mod interruptions;
 mod lifecycle;
 mod permissions;
 mod secret_store;
+mod stored_anchors;
