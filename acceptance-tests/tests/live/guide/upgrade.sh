@@ -19,14 +19,9 @@ check_file_on_volume() {
 
 # A new container can take over a node's name and volumes, and a node can join again from the same container. So both IDs count.
 list_nodes() {
-  local nodes name uid container
-  nodes=$(kubectl get nodes --output json | jq --exit-status --raw-output '.items[].metadata | "\(.name) \(.uid)"')
-  while read -r name uid; do
-    container=$(docker container ls --quiet | xargs docker container inspect |
-      jq --exit-status --raw-output --arg name "$name" '.[] | select(.Config.Hostname == $name) | .Id[:12]') ||
-      fail "No container runs the node $name."
-    echo "$name: Node $uid, container $container"
-  done <<<"$nodes"
+  kubectl get nodes --output json | jq --exit-status --raw-output '.items[].metadata | "Node \(.name): \(.uid)"'
+  docker container ls --quiet | xargs docker container inspect |
+    jq --exit-status --raw-output 'sort_by(.Name)[] | select(.Config.Env | index("PLATFORM=container")) | "\(.Name[1:]): \(.Id[:12])"'
 }
 
 has_applied() { # COMMIT
