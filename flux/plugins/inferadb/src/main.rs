@@ -9,7 +9,7 @@ mod reference;
 use std::process::ExitCode;
 
 use clap::{CommandFactory as _, Parser, Subcommand};
-use inferadb_operations::Log;
+use inferadb_operations::{CommandLine, Log};
 use inferadb_terminal::{Status, output};
 
 /// Deploy and operate InferaDB. Build, check and compare the clusters of a Flux repository offline,
@@ -56,9 +56,16 @@ fn main() -> ExitCode {
         ));
         return ExitCode::SUCCESS;
     }
+    let program = Cli::command();
+    let command_line = CommandLine::read(&program, std::env::args_os().skip(1));
+    if let Err(error) = command_line.hand_over() {
+        output::print_error(&error.to_string());
+        return error.status().into();
+    }
     let cli = match Cli::try_parse() {
         Ok(cli) => cli,
         Err(error) => {
+            let error = command_line.explain(error);
             let _ = error.print();
             return if error.use_stderr() {
                 Status::Failure.into()
@@ -67,12 +74,6 @@ fn main() -> ExitCode {
             };
         }
     };
-    if let Command::Operations(command) = &cli.command
-        && let Err(error) = command.hand_over()
-    {
-        output::print_error(&error.to_string());
-        return error.status().into();
-    }
     let transcript_name = match &cli.command {
         Command::Operations(command) => command.transcript_name(),
         Command::Fleet(_) => None,

@@ -1,7 +1,6 @@
 //! The list of commands, and their entry point.
 
 use clap::Subcommand;
-use inferadb_environment::Release;
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::{Status, output};
 
@@ -10,7 +9,6 @@ use crate::commands::{
     replicate, restore, secrets, smoke, status, support_bundle, upgrade,
 };
 use crate::log::Log;
-use crate::releases;
 
 /// The commands for running clusters.
 #[expect(missing_docs, reason = "the help of each command is on its arguments")]
@@ -38,52 +36,6 @@ pub enum Command {
 }
 
 impl Command {
-    /// Replaces this process with the plugin of the release that the environment pins, unless
-    /// this is that plugin.
-    pub fn hand_over(&self) -> Result<()> {
-        let (repository, environment) = match self {
-            Self::Upgrade(args) => (&args.repository, &args.environment),
-            Self::Init(args) => (&args.repository, &args.environment),
-            Self::Bootstrap(args) => (&args.repository, &args.environment),
-            Self::Plan(args) => (&args.repository, &args.environment),
-            Self::Apply(args) => (&args.repository, &args.environment),
-            Self::Destroy(args) => (&args.repository, &args.environment),
-            Self::Create(args) => {
-                let (repository, name) = args.environment()?;
-                return releases::hand_over(Release::of_environment(&repository.root()?, &name)?);
-            }
-            Self::Drill(args) => {
-                let (root, name) = (args.common.repository.root()?, &args.environment);
-                let release = Release::of_environment(&root, name);
-                return releases::hand_over(
-                    release.or_else(|_| Release::deployed_in(&root, name))?,
-                );
-            }
-            Self::Failover(failover::FailoverArgs {
-                environment,
-                common,
-                ..
-            })
-            | Self::Replicate(replicate::ReplicateArgs {
-                environment,
-                common,
-                ..
-            }) => {
-                // The plugin must fit the scripts that run, but a missing release must not stop it.
-                let release = Release::deployed_in(&common.repository.root()?, environment);
-                if let Err(error) = release.map_err(Error::from).and_then(releases::hand_over) {
-                    output::print_warning(&format!(
-                        "{}, so this plugin continues.",
-                        error.problem()
-                    ));
-                }
-                return Ok(());
-            }
-            _ => return Ok(()),
-        };
-        releases::hand_over(Release::of_environment(&repository.root()?, environment)?)
-    }
-
     /// Returns the name of the command's transcript. A command has none if it only reads, or only
     /// writes files whose history Git keeps.
     pub fn transcript_name(&self) -> Option<&'static str> {

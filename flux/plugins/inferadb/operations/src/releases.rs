@@ -16,6 +16,9 @@ use crate::terraform::PinnedProvider;
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// As short as Git abbreviates a commit.
 const MIN_ABBREVIATION: usize = 7;
+/// The environment variable with a word `PROCESS:RELEASE` for each hand-over so far. A hand-over
+/// keeps the ID of the process, so a plugin that a command starts, as in a Git hook, begins anew.
+const HAND_OVERS: &str = "INFERADB_HAND_OVERS";
 
 struct Installed {
     folder: PathBuf,
@@ -106,8 +109,17 @@ pub(crate) fn hand_over(release: Option<Release>) -> Result<()> {
     if plugin.is_symlink() {
         return Err(missing(&release.to_string()));
     }
+    let earlier = std::env::var(HAND_OVERS).unwrap_or_default();
+    let this = format!("{}:{release}", std::process::id());
+    if earlier.split(' ').any(|hand_over| hand_over == this) {
+        return Err(Error::new(format!(
+            "the plugin of the release {release} hands the command back"
+        ))
+        .next("Pin one release for all regions of the environment, and install it again."));
+    }
     let error = Command::new(&plugin)
         .args(std::env::args_os().skip(1))
+        .env(HAND_OVERS, format!("{earlier} {this}"))
         .exec();
     Err(Error::file("run", &plugin, error).next("Install that release again."))
 }

@@ -14,6 +14,7 @@ mod credentials;
 mod database;
 mod failing_pods;
 mod fake_api;
+mod hand_over;
 mod help;
 mod live;
 mod programs;

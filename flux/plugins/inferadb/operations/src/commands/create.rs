@@ -68,7 +68,7 @@ struct Outcome {
 
 impl CreateArgs {
     /// Returns the repository, and the name of the environment.
-    pub(crate) fn environment(&self) -> Result<(&RepositoryArgs, String)> {
+    fn environment(&self) -> Result<(&RepositoryArgs, String)> {
         let Kind::App(args) = &self.kind;
         let names = Environment::names(&args.repository.root()?)?;
         match (&args.environment, names.as_slice()) {
