@@ -168,4 +168,12 @@ esac"#
     ] {
         assert!(log.contains(argument), "{argument}: {log}");
     }
+
+    let auth_key = r#"{"client_secret": "tskey-auth-test"}"#;
+    fs::write(directory.path().join("secret"), auth_key).unwrap();
+    assert!(run().await.status.success());
+    assert_eq!(
+        fs::read_to_string(directory.path().join("used-key")).unwrap(),
+        "tskey-auth-test\n"
+    );
 }

@@ -4,6 +4,7 @@
 pub(crate) mod age;
 pub mod catalog;
 mod cloud;
+pub(crate) mod export;
 pub(crate) mod export_marker;
 mod git;
 mod sops;
@@ -17,7 +18,7 @@ use crate::provider::Provider;
 pub use cloud::CloudStore;
 pub use git::GitStore;
 pub use values::{Properties, StoredKey, VersionId};
-pub(crate) use values::{app_metadata, app_of_key, expose, key_of_app, manifest};
+pub(crate) use values::{app_metadata, app_of_key, key_of_app, manifest};
 
 /// The store of an environment.
 pub enum SecretStore {

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use tempfile::NamedTempFile;
 
 use crate::deployment::account;
@@ -19,7 +19,8 @@ use crate::provider::Provider;
 use crate::rotation::authority;
 use crate::secret::Secret;
 use crate::secret_store::catalog::SECRETS;
-use crate::secret_store::{Properties, SecretStore, app_of_key, export_marker, expose, key_of_app};
+use crate::secret_store::export::Export;
+use crate::secret_store::{SecretStore, app_of_key, export_marker, key_of_app};
 
 /// Write the secrets of an environment and of the apps to a file that only the recipients can
 /// decrypt.
@@ -46,13 +47,6 @@ pub(super) struct ExportArgs {
     output: OutputArgs,
     #[command(flatten)]
     repository: RepositoryArgs,
-}
-
-/// The decrypted file.
-#[derive(Deserialize, Serialize)]
-pub(super) struct Export<Value> {
-    pub(super) environment: String,
-    pub(super) secrets: BTreeMap<String, Value>,
 }
 
 #[derive(Serialize)]
@@ -90,7 +84,7 @@ pub(super) async fn run(args: &ExportArgs) -> Result<Status> {
             )));
         }
         if !properties.is_empty() {
-            secrets.insert(entry.key, properties);
+            secrets.insert(entry.key.to_owned(), properties);
         }
     }
     // A cloud's list can lack the newest keys.
@@ -98,14 +92,15 @@ pub(super) async fn run(args: &ExportArgs) -> Result<Status> {
     let listed = store.list().await?.into_iter().map(|stored| stored.key);
     let of_apps: BTreeSet<String> = apps.map(|app| key_of_app(app)).chain(listed).collect();
     for key in of_apps.iter().filter(|key| app_of_key(key).is_some()) {
-        secrets.extend(store.get(key).await?.map(|it| (key.as_str(), it)));
+        secrets.extend(store.get(key).await?.map(|it| (key.clone(), it)));
     }
     if secrets.is_empty() {
         return Err(
             Error::new(format!("{} has no secrets", args.environment)).next("Nothing was written.")
         );
     }
-    let encrypted = encrypt(args, &secrets).await?;
+    let export = Export::new(args.environment.clone(), secrets);
+    let encrypted = encrypt(args, &export).await?;
     let file = args.file.clone();
     blocking(move || {
         create(&file, encrypted.expose()).map_err(|error| Error::file("create", &file, error))
@@ -115,7 +110,7 @@ pub(super) async fn run(args: &ExportArgs) -> Result<Status> {
     args.output.print(&Exported {
         marker: export_marker::path(&args.environment),
         file: &args.file,
-        keys: secrets.into_keys().collect(),
+        keys: export.secrets.keys().map(String::as_str).collect(),
     })?;
     Ok(Status::Success)
 }
@@ -132,20 +127,11 @@ pub(super) async fn open_store(
     Ok(store)
 }
 
-async fn encrypt(args: &ExportArgs, secrets: &BTreeMap<&str, Properties>) -> Result<Secret> {
-    let export = Export {
-        environment: args.environment.clone(),
-        secrets: secrets
-            .iter()
-            .map(|(key, properties)| ((*key).to_owned(), expose(properties)))
-            .collect(),
-    };
-    let text = serde_json::to_string(&export)
-        .map_err(|error| Error::new(format!("cannot write JSON: {error}")))?;
+async fn encrypt(args: &ExportArgs, export: &Export) -> Result<Secret> {
     Program::new("age")
         .args(["--encrypt", "--armor"])
         .args(args.recipients.iter().flat_map(|key| ["--recipient", key]))
-        .input(text.into())
+        .input(export.text())
         .output()
         .await
 }

@@ -8,13 +8,13 @@ use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
 use serde::Serialize;
 
-use super::export::{Export, open_store};
+use super::export::open_store;
 use crate::inventory::RepositoryArgs;
 use crate::output::{OutputArgs, Report};
 use crate::process::blocking;
 use crate::secret::Secret;
-use crate::secret_store::catalog::SECRETS;
-use crate::secret_store::{Properties, app_of_key};
+use crate::secret_store::Properties;
+use crate::secret_store::export::{Export, not_an_export};
 
 /// Create the secrets that the store does not have, from a decrypted export on standard input.
 ///
@@ -45,13 +45,7 @@ struct Imported<'a> {
 }
 
 pub(super) async fn run(args: &ImportArgs) -> Result<Status> {
-    let export = blocking(|| {
-        read_export().ok_or_else(|| {
-            Error::new("standard input is not a decrypted export")
-                .next("Pipe the output of `age --decrypt` into this command.")
-        })
-    })
-    .await?;
+    let export = blocking(read_export).await?;
     if export.environment != args.environment {
         return Err(Error::new(format!(
             "these are the secrets of {}, not of {}",
@@ -92,27 +86,13 @@ pub(super) async fn run(args: &ImportArgs) -> Result<Status> {
     Ok(Status::Success)
 }
 
-/// Returns no reason, because the parser's message would quote a secret.
-fn read_export() -> Option<Export<Properties>> {
+fn read_export() -> Result<Export> {
     let input = std::io::stdin();
     if input.is_terminal() {
-        return None;
+        return Err(not_an_export());
     }
-    let text = Secret::from(std::io::read_to_string(input).ok()?);
-    let export: Export<Properties> = serde_json::from_str(text.expose()).ok()?;
-    let is_known = |key: &String| match app_of_key(key) {
-        // They become paths.
-        Some(names) => <[&str; 2]>::from(names)
-            .iter()
-            .all(|it| !it.is_empty() && !it.starts_with('.') && !it.contains('/')),
-        None => SECRETS.iter().any(|entry| entry.key == key),
-    };
-    // Only an environment with InferaDB has these two.
-    let is_complete = match export.secrets.get("control") {
-        Some(control) => control.contains_key("master_key"),
-        None => !export.secrets.is_empty() && !export.secrets.contains_key("engine"),
-    };
-    (is_complete && export.secrets.keys().all(is_known)).then_some(export)
+    let text = std::io::read_to_string(input).map_err(|_| not_an_export())?;
+    Export::parse(&Secret::from(text))
 }
 
 impl Report for Imported<'_> {
