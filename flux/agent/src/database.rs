@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
 use futures_util::future::try_join_all;
-use inferadb_agent_protocol::{BackupStatus, Change, Entry, Key, Values};
+use inferadb_agent_protocol::{BackupStatus, Change, Entry, FORMAT, Key, Values};
 use inferadb_recovery::{Identity, Name, Stamp, Version};
 
 use crate::context::Context;
@@ -16,6 +16,7 @@ pub(crate) const SECRET: &[u8] = b"inferadb-deploy/secret";
 /// Changes at each recovery.
 pub(crate) const RECOVERY: &[u8] = b"\xff/globals/lastEpochEnd";
 const SYSTEM_PREFIX: &[u8] = b"\xff\x02/inferadb/";
+const FORMAT_KEY: &[u8] = b"\xff\x02/inferadb/format";
 const LOCK: &[u8] = b"\xff/dbLocked";
 /// FoundationDB reads a version of 10 bytes and an ID of 16 from a lock (`lockDatabase` in
 /// `fdbclient/ManagementAPI.actor.cpp`).
@@ -152,7 +153,43 @@ async fn read(transaction: &dyn Transaction, key: Key) -> Result<Entry> {
     Ok(Entry(key, text))
 }
 
+/// Returns the format that the database has stored.
+pub(crate) async fn read_format(transaction: &dyn Transaction) -> Result<Option<u32>> {
+    let Some(value) = transaction.get(FORMAT_KEY).await? else {
+        return Ok(None);
+    };
+    let format = String::from_utf8_lossy(&value).parse();
+    format.map(Some).context("the key `format` is no number")
+}
+
+/// Fails if a later release has written the keys, because this one could misread them.
+async fn check_format(transaction: &dyn Transaction) -> Result<()> {
+    let format = read_format(transaction).await?.unwrap_or(FORMAT);
+    ensure!(
+        format <= FORMAT,
+        "the database's keys have the format {format}, which only a later release knows. Deploy \
+         that release in this region."
+    );
+    Ok(())
+}
+
+/// Stores this release's format. Only the region's own pods may call this: a standby gets a new
+/// release first, and would stop the pods of the active region.
+pub(crate) async fn store_format(transaction: &dyn Transaction) -> Result<()> {
+    // Every transaction reads the key, so a needless write would make them conflict.
+    if read_format(transaction).await?.is_none_or(|it| it < FORMAT) {
+        transaction.set(FORMAT_KEY, FORMAT.to_string().as_bytes());
+    }
+    Ok(())
+}
+
+/// Returns the values of all keys, unless their format is newer than this release.
 pub(crate) async fn read_values(transaction: &dyn Transaction) -> Result<Values> {
+    let (values, ()) = tokio::try_join!(read_any_values(transaction), check_format(transaction))?;
+    Ok(values)
+}
+
+pub(crate) async fn read_any_values(transaction: &dyn Transaction) -> Result<Values> {
     let entries = try_join_all(Key::all().map(|key| read(transaction, key))).await?;
     Ok(entries.into_iter().collect())
 }
@@ -169,10 +206,11 @@ pub(crate) async fn read_copies(transaction: &dyn Transaction) -> Result<Vec<Vec
     Ok(ids.map(<[u8]>::to_vec).collect())
 }
 
-/// Fails with [`HasChanged`] unless the keys have these values. It reads no others, so that the
-/// heartbeat causes no conflict.
+/// Fails with [`HasChanged`] unless the keys have these values. Besides their format, it reads no
+/// others, so that the heartbeat causes no conflict.
 pub(crate) async fn expect(transaction: &dyn Transaction, expected: &[Entry]) -> Result<()> {
-    let actual = try_join_all(expected.iter().map(|it| read(transaction, it.0))).await?;
+    let actual = try_join_all(expected.iter().map(|it| read(transaction, it.0)));
+    let (actual, ()) = tokio::try_join!(actual, check_format(transaction))?;
     match actual
         .iter()
         .zip(expected)

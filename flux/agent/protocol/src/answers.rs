@@ -8,6 +8,9 @@ use crate::keys::Values;
 #[derive(Debug, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct State {
+    /// The format of the keys or of the agent, whichever is newer. An agent that predates the key
+    /// `format` leaves it out. It is not among `keys`, where earlier plugins refuse an unknown name.
+    pub format: Option<u32>,
     /// The keys at `version`.
     pub keys: Values,
     /// The version of the read.

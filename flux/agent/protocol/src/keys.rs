@@ -11,6 +11,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::encoding::decode_operation;
 
+/// The format of the keys, which each database stores in its key `format`. A database without that
+/// key has this format or an earlier one. Raise it if an earlier release would misread a value.
+pub const FORMAT: u32 = 2;
+
 /// A key that the plugin may read and write. The secret that signs epochs is not among them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize, Serialize, ValueEnum)]
 #[serde(rename_all = "lowercase")]
@@ -117,8 +121,8 @@ impl FromStr for Change {
     }
 }
 
-/// The value of the key `finish`, written as `TAG.COUNTER`. It asks the pods to activate the data
-/// when a restore ends.
+/// The value of the key `finish`, written as `TAG.COUNTER` or `TAG.COUNTER.SKIPPED`. It asks the
+/// pods to activate the data when a restore ends. Format 1 only has the short form.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Delegation {
     /// `fdbrestore`'s name for the restore.
@@ -247,6 +251,17 @@ mod tests {
         for text in ["secret=a", "data=a", "lock"] {
             assert!(text.parse::<Change>().is_err(), "{text}");
         }
+    }
+
+    #[test]
+    fn a_delegation_keeps_both_stored_forms() {
+        for (text, skipped) in [("restore-1.4", 0), ("restore-1.4.10", 10)] {
+            let delegation: Delegation = text.parse().unwrap();
+            let next = delegation.next;
+            assert_eq!((next.counter, next.skipped), (4, skipped));
+            assert_eq!(delegation.to_string(), text);
+        }
+        assert_eq!("restore-1.4.10.1".parse::<Delegation>(), Err(()));
     }
 
     #[test]

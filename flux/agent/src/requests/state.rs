@@ -1,13 +1,13 @@
 //! The command `state`.
 
 use anyhow::Result;
-use inferadb_agent_protocol::State;
+use inferadb_agent_protocol::{FORMAT, State};
 use inferadb_recovery::Name;
 
 use crate::context::client::{Access, Transaction};
 use crate::database::{
-    DATA_PREFIX, Database, RECOVERY, REPLICATION_ID, echo_key, read_copies, read_values,
-    read_version,
+    DATA_PREFIX, Database, RECOVERY, REPLICATION_ID, echo_key, read_any_values, read_copies,
+    read_format, read_version,
 };
 use crate::replication::echo;
 
@@ -17,10 +17,12 @@ const AFTER_OWN_KEYS: &[u8] = b"inferadb-deploy0";
 pub(crate) async fn read(database: Database<'_>, region: Name) -> Result<State> {
     let echo_key = echo_key(region);
     // First, so that the guard of the next step notices any command that changes the replication.
-    let (keys, version, is_empty, copies, replication_id, recovery, echo) = database
+    let (format, keys, version, is_empty, copies, replication_id, recovery, echo) = database
         .transact(Access::Admin, async |transaction| {
             tokio::try_join!(
-                read_values(&*transaction),
+                // The plugin refuses a newer format. A failure here would look like an outage.
+                read_format(&*transaction),
+                read_any_values(&*transaction),
                 read_version(&*transaction),
                 is_empty(&*transaction),
                 read_copies(&*transaction),
@@ -34,6 +36,7 @@ pub(crate) async fn read(database: Database<'_>, region: Name) -> Result<State> 
     let echo = echo.and_then(|echo| echo::decode(&echo, &recovery.unwrap_or_default()));
     let age = echo.and_then(|echo| echo.age(version, now));
     Ok(State {
+        format: format.max(Some(FORMAT)),
         keys,
         version: version.0,
         time: now.as_millis().try_into()?,

@@ -9,7 +9,7 @@ use inferadb_agent_protocol::{Entry, Key, Step};
 
 use crate::context::Context;
 use crate::context::client::Access;
-use crate::database::{Database, HasChanged, apply, expect};
+use crate::database::{Database, HasChanged, apply, expect, store_format};
 
 const LEASE_PAUSE: Duration = Duration::from_secs(2);
 
@@ -31,6 +31,7 @@ pub(crate) async fn take(context: &Context, step: &Step) -> Result<u8> {
                 return Err(HasChanged("the observation is too old".to_owned()).into());
             }
             if !step.commit.is_empty() {
+                store_format(&*transaction).await?;
                 apply(&*transaction, &step.commit);
                 transaction.commit().await?;
             }

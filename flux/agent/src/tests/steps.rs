@@ -1,5 +1,7 @@
 //! The command `step`.
 
+use inferadb_agent_protocol::{FORMAT, State};
+
 use super::played::{Pod, Program};
 
 const KEYS: &str = "stamp=A.1.nyc1 lease=b3du== lock=agents customer/a=1";
@@ -79,4 +81,25 @@ async fn a_program_only_runs_while_both_leases_hold() {
         assert_eq!(pod.run(&step).await.0, 75);
         assert_eq!(pod.machine.state().commands.len(), 2);
     }
+}
+
+#[tokio::test]
+async fn a_step_stores_the_format_and_changes_nothing_in_a_newer_one() {
+    let pod = Pod::new(KEYS, KEYS);
+    pod.succeeds(&format!("{STEP} --commit ceiling=1")).await;
+    assert_eq!(pod.store("nyc1").get("format").unwrap(), FORMAT.to_string());
+
+    let newer = (FORMAT + 1).to_string();
+    pod.store("nyc1").meanwhile = format!("format={newer}");
+    for action in ["--commit data=", "-- fdbdr start"] {
+        pod.fails(&format!("{STEP} {action}"), "only a later release knows")
+            .await;
+    }
+    assert!(pod.machine.state().commands.is_empty());
+    assert!(pod.store("nyc1").get("customer/a").is_some());
+    assert!(pod.database("nyc1").values().await.is_err());
+
+    pod.machine.play(|_| Program::Prints(String::new()));
+    let state: State = serde_json::from_str(&pod.succeeds("state nyc1 nyc1").await).unwrap();
+    assert_eq!(state.format, Some(FORMAT + 1));
 }

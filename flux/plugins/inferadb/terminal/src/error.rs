@@ -31,6 +31,8 @@ pub enum ErrorKind {
     MissingCluster,
     /// The provider was built without the cloud.
     UnsupportedCloud,
+    /// A later release has stored something that this one could misread.
+    NewerFormat,
     /// Another program has ended with this exit code.
     Exit(i32),
 }

@@ -15,6 +15,8 @@ mod recordings;
 mod sample;
 mod state;
 mod storage;
+#[cfg(test)]
+mod stored;
 mod stored_values;
 mod timeline;
 mod verification;

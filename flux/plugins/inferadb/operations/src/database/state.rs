@@ -3,11 +3,12 @@
 use std::time::Duration;
 
 use inferadb_agent_protocol::{
-    Entry, InvalidValue, Key, State as Output, decode, decode_operation, parse_replication,
+    Entry, FORMAT, InvalidValue, Key, State as Output, decode, decode_operation, parse_replication,
 };
 use inferadb_recovery::{Name, Operation, Replication, Stamp, Version};
 use inferadb_terminal::PAGES;
-use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::error::{Error, ErrorKind, Result};
+use serde_json::Value as Json;
 
 use super::stored_values::{Details, Holder, Outcome};
 use super::timeline::Timestamp;
@@ -62,8 +63,17 @@ pub(crate) struct State {
 
 impl State {
     pub(super) fn parse(text: &str) -> Result<Self> {
-        let output: Output =
-            serde_json::from_str(text).map_err(|_| unexpected("fdb-agent state"))?;
+        let unreadable = |_| unexpected("fdb-agent state");
+        let output: Json = serde_json::from_str(text).map_err(unreadable)?;
+        // First, because a newer format can have keys that this release does not know.
+        if let Some(format) = output["format"].as_u64().filter(|it| *it > FORMAT.into()) {
+            return Err(Error::new(format!(
+                "the database's keys have the format {format}, which only a later release knows"
+            ))
+            .with_kind(ErrorKind::NewerFormat)
+            .next("Install the newest release that this region has run, and use its plugin."));
+        }
+        let output: Output = serde_json::from_value(output).map_err(unreadable)?;
         let replication = parse_replication(&output.replication).ok_or_else(|| {
             Error::unreachable(format!(
                 "`fdbdr status` printed no known state: {}",

@@ -232,12 +232,14 @@ impl<'a> Session<'a> {
             (can_pass && !self.leases.is_empty()) || may_be_recovery(snapshot, refusal)
         };
         let pauses = std::iter::repeat_n(RETRY_PAUSE, MAX_ATTEMPTS as usize - 1);
-        attempt
+        let decision = attempt
             .retry(pauses)
             .when(may_pass)
             .notify(|_, _| self.regions.forget_silence())
-            .await
-            .map_err(|(snapshot, refusal)| self.explain(&snapshot, &refusal))
+            .await;
+        let (Ok((snapshot, ..)) | Err((snapshot, _))) = &decision;
+        snapshot.check_formats()?;
+        decision.map_err(|(snapshot, refusal)| self.explain(&snapshot, &refusal))
     }
 
     async fn take(&mut self, step: Step, snapshot: &Snapshot, plan: &Plan) -> Result<()> {

@@ -6,7 +6,7 @@ use std::time::Duration;
 use inferadb_recovery::{
     Database, Lease, Link, Name, Observation, Observed, Region, RestoreState, Role,
 };
-use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::error::{Error, ErrorKind, Result};
 
 use crate::database::{Holder, State};
 
@@ -49,6 +49,19 @@ pub(super) struct Snapshot {
 }
 
 impl Snapshot {
+    /// Fails if a database has a newer format. The rules take such a region for a silent one, and
+    /// would promote a standby with a loss although that region serves.
+    pub(super) fn check_formats(&self) -> Result<()> {
+        for (name, reading) in &self.readings {
+            if let Err(error) = &reading.database
+                && error.kind() == ErrorKind::NewerFormat
+            {
+                return Err(error.clone().context(format!("cannot read {name}")));
+            }
+        }
+        Ok(())
+    }
+
     pub(super) fn database(&self, region: Name) -> Result<&DatabaseReading> {
         let reading = self
             .readings

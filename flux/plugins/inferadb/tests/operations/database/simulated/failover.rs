@@ -293,6 +293,15 @@ fn what_is_not_understood_is_no_default() {
             .says("has an unknown value");
         world.databases().sites[NYC1].set(key, valid);
     }
+    // A region with a newer format must not count as silent, which would allow a promotion.
+    world.databases().sites[NYC1].set("format", inferadb_agent_protocol::FORMAT + 1);
+    for command in [PROMOTE, SWITCH] {
+        world
+            .run_without_changes(command)
+            .exits(2)
+            .says("only a later release knows");
+    }
+    world.databases().sites[NYC1].set("format", "");
     world.fork.clusters[SFO1].put(SETTINGS, &json!({ "data": { "DATABASE_ROLE": "Standby" } }));
     world
         .run_without_changes(SWITCH)

@@ -111,6 +111,7 @@ impl Databases {
         let standbys = it.feeds.iter().map(|site| format!("log-id{site}"));
         let age = it.echo.map(|echo| self.now - echo + it.skew.max(0));
         State {
+            format: it.get("format").parse().ok(),
             keys: it.values(),
             version: self.version(site).unsigned_abs(),
             time: self.clock(site),
