@@ -1,5 +1,8 @@
 //! The variables of the modules that wrap a resource. Each argument that `main.tf` does not set by
 //! hand gets a variable with its name, its type and its description.
+//!
+//! Terraform drops an attribute that an `object` type lacks, before any validation sees it. So a
+//! block that fits into a `map(string)` becomes one, with a validation of its keys.
 
 use std::collections::BTreeSet;
 
@@ -10,6 +13,14 @@ use crate::{arguments, assert_up_to_date, read, schema_of};
 
 /// The name in the markers for the resource's own arguments.
 const TOP_LEVEL: &str = "attributes";
+
+/// The attributes that a variable of an earlier release had, with the variable and the replacement.
+/// They stay in its type, so that a validation can refuse them.
+const REMOVED: [[&str; 3]; 1] = [[
+    "restore_from",
+    "expected_bucket_owner",
+    "aws.expected_bucket_owner",
+]];
 
 #[test]
 fn each_variable_matches_its_attribute() {
@@ -36,7 +47,7 @@ fn derive(module: &str, resource: &str, blocks: &[(&str, &str)]) {
         let (_, body) = nested_bodies(by_hand).find(|(it, _)| it == name).unwrap();
         let rest = without(&schema.blocks[*name].block, body);
         main = with_section(&main, name, &assignments(&rest, source));
-        variables = with_section(&variables, name, &fields(&rest));
+        variables = with_section(&variables, name, &fields(name, &rest));
     }
     let rest = without(&schema, by_hand);
     main = with_section(&main, TOP_LEVEL, &assignments(&rest, "var"));
@@ -81,7 +92,12 @@ fn assignments(block: &Block, source: &str) -> String {
     let attributes = aligned(names.map(|name| (name.as_str(), format!("{source}.{name}"))));
     let blocks = block.blocks.iter().map(|(name, nested)| {
         let splat = if is_list(nested) { "" } else { "[*]" };
-        let content = braces(&assignments(&nested.block, &format!("{name}.value")));
+        let content = braces(&if is_map(nested) {
+            let keys = nested.block.attributes.keys();
+            aligned(keys.map(|key| (key.as_str(), format!("try({name}.value.{key}, null)"))))
+        } else {
+            assignments(&nested.block, &format!("{name}.value"))
+        });
         let body = format!("for_each = {source}.{name}{splat}\n\ncontent {content}\n");
         format!("\ndynamic \"{name}\" {}\n", braces(&body))
     });
@@ -98,7 +114,7 @@ fn declarations(block: &Block) -> String {
         ];
         let options: Vec<_> = options.into_iter().flatten().collect();
         let ty = constraint(&attribute.ty);
-        variable(name, &attribute.description, ty, &options)
+        variable(name, &attribute.description, ty, &options, "")
     });
     let blocks = block.blocks.iter().map(|(name, nested)| {
         let options: &[_] = if is_list(nested) {
@@ -106,22 +122,60 @@ fn declarations(block: &Block) -> String {
         } else {
             &[("default", "null")]
         };
-        let ty = block_constraint(nested);
-        variable(name, &nested.block.description, ty, options)
+        let mut description = nested.block.description.clone();
+        let mut validations = String::new();
+        for (path, keys) in maps(name, nested) {
+            let sentence = format!("`{path}` only takes the keys `{}`.", keys.join("`, `"));
+            let unknown = format!("setsubtract(try(keys(var.{path}), []), {keys:?})");
+            validations += &validation(format!("length({unknown}) == 0"), &sentence);
+            description = format!("{description} {sentence}");
+        }
+        for [_, old, new] in REMOVED.iter().filter(|[variable, ..]| variable == name) {
+            let sentence = format!("Set `{name}.{new}` instead of `{name}.{old}`.");
+            validations += &validation(format!("try(var.{name}.{old}, null) == null"), &sentence);
+            description = format!("{description} {sentence}");
+        }
+        let ty = block_constraint(name, nested);
+        variable(name, &description, ty, options, &validations)
     });
     attributes.chain(blocks).collect::<String>() + "\n"
 }
 
-fn variable(name: &str, description: &str, ty: String, options: &[(&str, &str)]) -> String {
+fn variable(
+    name: &str,
+    description: &str,
+    ty: String,
+    options: &[(&str, &str)],
+    validations: &str,
+) -> String {
     let description = serde_json::to_string(description).unwrap();
     let options = options.iter().map(|(key, it)| (*key, (*it).to_owned()));
     let lines = [("description", description), ("type", ty)];
-    let body = braces(&aligned(lines.into_iter().chain(options)));
+    let body = braces(&(aligned(lines.into_iter().chain(options)) + validations));
     format!("\nvariable \"{name}\" {body}\n")
 }
 
+fn validation(condition: String, message: &str) -> String {
+    let lines = [
+        ("condition", condition),
+        ("error_message", format!("{message:?}")),
+    ];
+    format!("\nvalidation {}\n", braces(&aligned(lines.into_iter())))
+}
+
+/// Returns the path and the keys of each map in the value for a block.
+fn maps<'a>(path: &str, nested: &'a NestedBlock) -> Vec<(String, Vec<&'a str>)> {
+    if is_map(nested) {
+        let keys = nested.block.attributes.keys().map(String::as_str);
+        return vec![(path.to_owned(), keys.collect())];
+    }
+    let blocks = nested.block.blocks.iter();
+    let inner = blocks.flat_map(|(name, inner)| maps(&format!("{path}.{name}"), inner));
+    inner.collect()
+}
+
 /// Returns the fields of the object type for a block.
-fn fields(block: &Block) -> String {
+fn fields(block_name: &str, block: &Block) -> String {
     let attributes = block.attributes.iter().map(|(name, attribute)| {
         assert!(!attribute.sensitive, "`{name}` needs its own variable");
         let ty = constraint(&attribute.ty);
@@ -133,14 +187,20 @@ fn fields(block: &Block) -> String {
     });
     let blocks = block.blocks.iter().map(|(name, nested)| {
         let default = if is_list(nested) { ", []" } else { "" };
-        let ty = block_constraint(nested);
+        let ty = block_constraint(name, nested);
         (name.as_str(), format!("optional({ty}{default})"))
     });
-    aligned(attributes.chain(blocks))
+    let removed = (REMOVED.iter())
+        .filter(|[variable, ..]| *variable == block_name)
+        .map(|[_, old, _]| (*old, "optional(any)".to_owned()));
+    aligned(attributes.chain(blocks).chain(removed))
 }
 
-fn block_constraint(nested: &NestedBlock) -> String {
-    let object = format!("object({})", braces(&fields(&nested.block)));
+fn block_constraint(name: &str, nested: &NestedBlock) -> String {
+    if is_map(nested) {
+        return "map(string)".to_owned();
+    }
+    let object = format!("object({})", braces(&fields(name, &nested.block)));
     if is_list(nested) {
         format!("list({object})")
     } else {
@@ -162,6 +222,13 @@ fn constraint(ty: &Type) -> String {
         }
         Type::Dynamic | Type::Tuple(_) => panic!("no variable has the type {ty:?} yet"),
     }
+}
+
+fn is_map(nested: &NestedBlock) -> bool {
+    let mut attributes = nested.block.attributes.values();
+    !is_list(nested)
+        && nested.block.blocks.is_empty()
+        && attributes.all(|attribute| attribute.ty == Type::String && !attribute.required)
 }
 
 fn is_list(nested: &NestedBlock) -> bool {

@@ -108,13 +108,14 @@ variable "postgres_buckets" {
 }
 
 variable "observability_retention_days" {
-  description = "Days after which the buckets delete logs, traces and metrics. Only those with a value have a bucket."
-  type = object({
-    logs    = optional(number)
-    traces  = optional(number)
-    metrics = optional(number)
-  })
-  default = null
+  description = "Days after which the buckets delete logs, traces and metrics. Only those with a value have a bucket. `observability_retention_days` only takes the keys `logs`, `metrics`, `traces`."
+  type        = map(number)
+  default     = null
+
+  validation {
+    condition     = length(setsubtract(try(keys(var.observability_retention_days), []), ["logs", "metrics", "traces"])) == 0
+    error_message = "`observability_retention_days` only takes the keys `logs`, `metrics`, `traces`."
+  }
 }
 
 variable "bucket_prefix" {

@@ -17,11 +17,11 @@ resource "inferadb_fdb_backup" "this" {
 
     content {
       provider_region = replica.value.provider_region
-      name            = replica.value.name
-      account_id      = replica.value.account_id
+      name            = try(replica.value.name, null)
+      account_id      = try(replica.value.account_id, null)
 
       dynamic "aws" {
-        for_each = replica.value.permissions_boundary[*]
+        for_each = try(replica.value.permissions_boundary, null)[*]
 
         content {
           permissions_boundary = aws.value
@@ -43,10 +43,10 @@ resource "inferadb_fdb_backup" "this" {
     for_each = var.timeouts[*]
 
     content {
-      create = timeouts.value.create
-      delete = timeouts.value.delete
-      read   = timeouts.value.read
-      update = timeouts.value.update
+      create = try(timeouts.value.create, null)
+      delete = try(timeouts.value.delete, null)
+      read   = try(timeouts.value.read, null)
+      update = try(timeouts.value.update, null)
     }
   }
   # END attributes

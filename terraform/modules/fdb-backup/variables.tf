@@ -66,14 +66,19 @@ variable "retention_days" {
 }
 
 variable "replica" {
-  description = "Replica of the bucket in a second region. `provider_region` is the cloud's name of the region or a predefined name such as `sfo1`. `name` defaults to `NAME-replica`. `account_id` is another account, in which the module `fdb-backup-replica` has created the bucket. `permissions_boundary` is the ARN of the policy that limits the permissions of the replication role."
-  type = object({
-    provider_region      = string
-    name                 = optional(string)
-    account_id           = optional(string)
-    permissions_boundary = optional(string)
-  })
-  default = null
+  description = "Replica of the bucket in a second region. `provider_region` is the cloud's name of the region or a predefined name such as `sfo1`. `name` defaults to `NAME-replica`. `account_id` is another account, in which the module `fdb-backup-replica` has created the bucket. `permissions_boundary` is the ARN of the policy that limits the permissions of the replication role. `replica` only takes the keys `account_id`, `name`, `permissions_boundary`, `provider_region`."
+  type        = map(string)
+  default     = null
+
+  validation {
+    condition     = length(setsubtract(try(keys(var.replica), []), ["account_id", "name", "permissions_boundary", "provider_region"])) == 0
+    error_message = "`replica` only takes the keys `account_id`, `name`, `permissions_boundary`, `provider_region`."
+  }
+
+  validation {
+    condition     = var.replica == null || can(var.replica.provider_region)
+    error_message = "`replica` needs the key `provider_region`."
+  }
 
   validation {
     condition     = var.replica == null || try(!contains(var.cloud_region == null ? slice(split("/", var.region_id), 2, 4) : split("/", var.cloud_region), var.replica.provider_region), true)
@@ -161,14 +166,14 @@ variable "tags" {
 }
 
 variable "timeouts" {
-  description = "Timeouts of operations, such as `30m`, `1h30m` or `90s`."
-  type = object({
-    create = optional(string)
-    delete = optional(string)
-    read   = optional(string)
-    update = optional(string)
-  })
-  default = null
+  description = "Timeouts of operations, such as `30m`, `1h30m` or `90s`. `timeouts` only takes the keys `create`, `delete`, `read`, `update`."
+  type        = map(string)
+  default     = null
+
+  validation {
+    condition     = length(setsubtract(try(keys(var.timeouts), []), ["create", "delete", "read", "update"])) == 0
+    error_message = "`timeouts` only takes the keys `create`, `delete`, `read`, `update`."
+  }
 }
 
 # END attributes

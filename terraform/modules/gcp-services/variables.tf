@@ -56,13 +56,14 @@ variable "postgres_buckets" {
 }
 
 variable "observability_retention_days" {
-  description = "Days for which logs, traces and metrics are kept. Only those with a value have a bucket, which deletes them 14 days later."
-  type = object({
-    logs    = optional(number)
-    traces  = optional(number)
-    metrics = optional(number)
-  })
-  default = null
+  description = "Days for which logs, traces and metrics are kept. Only those with a value have a bucket, which deletes them 14 days later. `observability_retention_days` only takes the keys `logs`, `metrics`, `traces`."
+  type        = map(number)
+  default     = null
+
+  validation {
+    condition     = length(setsubtract(try(keys(var.observability_retention_days), []), ["logs", "metrics", "traces"])) == 0
+    error_message = "`observability_retention_days` only takes the keys `logs`, `metrics`, `traces`."
+  }
 }
 
 variable "bucket_prefix" {

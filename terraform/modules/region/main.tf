@@ -51,10 +51,10 @@ resource "inferadb_region" "this" {
     for_each = var.timeouts[*]
 
     content {
-      create = timeouts.value.create
-      delete = timeouts.value.delete
-      read   = timeouts.value.read
-      update = timeouts.value.update
+      create = try(timeouts.value.create, null)
+      delete = try(timeouts.value.delete, null)
+      read   = try(timeouts.value.read, null)
+      update = try(timeouts.value.update, null)
     }
   }
   # END attributes

@@ -172,14 +172,14 @@ variable "network" {
 }
 
 variable "timeouts" {
-  description = "Timeouts of operations, such as `30m`, `1h30m` or `90s`."
-  type = object({
-    create = optional(string)
-    delete = optional(string)
-    read   = optional(string)
-    update = optional(string)
-  })
-  default = null
+  description = "Timeouts of operations, such as `30m`, `1h30m` or `90s`. `timeouts` only takes the keys `create`, `delete`, `read`, `update`."
+  type        = map(string)
+  default     = null
+
+  validation {
+    condition     = length(setsubtract(try(keys(var.timeouts), []), ["create", "delete", "read", "update"])) == 0
+    error_message = "`timeouts` only takes the keys `create`, `delete`, `read`, `update`."
+  }
 }
 
 # END attributes

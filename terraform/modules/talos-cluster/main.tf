@@ -92,16 +92,16 @@ resource "inferadb_cluster" "this" {
 
     content {
       bucket       = etcd_snapshots.value.bucket
-      cloud_region = etcd_snapshots.value.cloud_region
-      prefix       = etcd_snapshots.value.prefix
-      keep         = etcd_snapshots.value.keep
+      cloud_region = try(etcd_snapshots.value.cloud_region, null)
+      prefix       = try(etcd_snapshots.value.prefix, null)
+      keep         = try(etcd_snapshots.value.keep, null)
 
       dynamic "aws" {
-        for_each = etcd_snapshots.value.kms_key_arn == null && etcd_snapshots.value.expected_bucket_owner == null ? [] : [etcd_snapshots.value]
+        for_each = try(etcd_snapshots.value.kms_key_arn, null) == null && try(etcd_snapshots.value.expected_bucket_owner, null) == null ? [] : [etcd_snapshots.value]
 
         content {
-          kms_key_arn           = aws.value.kms_key_arn
-          expected_bucket_owner = aws.value.expected_bucket_owner
+          kms_key_arn           = try(aws.value.kms_key_arn, null)
+          expected_bucket_owner = try(aws.value.expected_bucket_owner, null)
         }
       }
     }
@@ -138,11 +138,11 @@ resource "inferadb_cluster" "this" {
     for_each = var.aws[*]
 
     content {
-      autoscaling_role_arn           = aws.value.autoscaling_role_arn
-      control_plane_instance_profile = aws.value.control_plane_instance_profile
-      disk_kms_key_arn               = aws.value.disk_kms_key_arn
-      permissions_boundary           = aws.value.permissions_boundary
-      worker_instance_profile        = aws.value.worker_instance_profile
+      autoscaling_role_arn           = try(aws.value.autoscaling_role_arn, null)
+      control_plane_instance_profile = try(aws.value.control_plane_instance_profile, null)
+      disk_kms_key_arn               = try(aws.value.disk_kms_key_arn, null)
+      permissions_boundary           = try(aws.value.permissions_boundary, null)
+      worker_instance_profile        = try(aws.value.worker_instance_profile, null)
     }
   }
 
@@ -150,9 +150,9 @@ resource "inferadb_cluster" "this" {
     for_each = var.gcp[*]
 
     content {
-      control_plane_service_account = gcp.value.control_plane_service_account
-      disk_kms_key_name             = gcp.value.disk_kms_key_name
-      worker_service_account        = gcp.value.worker_service_account
+      control_plane_service_account = try(gcp.value.control_plane_service_account, null)
+      disk_kms_key_name             = try(gcp.value.disk_kms_key_name, null)
+      worker_service_account        = try(gcp.value.worker_service_account, null)
     }
   }
 
@@ -183,7 +183,7 @@ resource "inferadb_cluster" "this" {
         for_each = restore_from.value.aws[*]
 
         content {
-          expected_bucket_owner = aws.value.expected_bucket_owner
+          expected_bucket_owner = try(aws.value.expected_bucket_owner, null)
         }
       }
     }
@@ -193,10 +193,10 @@ resource "inferadb_cluster" "this" {
     for_each = var.timeouts[*]
 
     content {
-      create = timeouts.value.create
-      delete = timeouts.value.delete
-      read   = timeouts.value.read
-      update = timeouts.value.update
+      create = try(timeouts.value.create, null)
+      delete = try(timeouts.value.delete, null)
+      read   = try(timeouts.value.read, null)
+      update = try(timeouts.value.update, null)
     }
   }
   # END attributes

@@ -256,16 +256,19 @@ variable "digitalocean_controller_token_wo_version" {
 ################################################################################
 
 variable "etcd_snapshots" {
-  description = "Bucket for snapshots of etcd, which are taken before upgrades and before control-plane nodes are removed. It also stores the cluster's secrets, so it needs a customer managed KMS key: as its default encryption or as `kms_key_arn`. For a bucket on another cloud, set `cloud_region`, such as `aws/us-west-2`."
-  type = object({
-    bucket                = string
-    cloud_region          = optional(string)
-    expected_bucket_owner = optional(string)
-    prefix                = optional(string)
-    keep                  = optional(number, 10)
-    kms_key_arn           = optional(string)
-  })
-  default = null
+  description = "Bucket for snapshots of etcd, which are taken before upgrades and before control-plane nodes are removed. It also stores the cluster's secrets, so it needs a customer managed KMS key: as its default encryption or as `kms_key_arn`. For a bucket on another cloud, set `cloud_region`, such as `aws/us-west-2`. `etcd_snapshots` only takes the keys `bucket`, `cloud_region`, `expected_bucket_owner`, `keep`, `kms_key_arn`, `prefix`. `keep` defaults to 10."
+  type        = map(string)
+  default     = null
+
+  validation {
+    condition     = length(setsubtract(try(keys(var.etcd_snapshots), []), ["bucket", "cloud_region", "expected_bucket_owner", "keep", "kms_key_arn", "prefix"])) == 0
+    error_message = "`etcd_snapshots` only takes the keys `bucket`, `cloud_region`, `expected_bucket_owner`, `keep`, `kms_key_arn`, `prefix`."
+  }
+
+  validation {
+    condition     = var.etcd_snapshots == null || can(var.etcd_snapshots.bucket)
+    error_message = "`etcd_snapshots` needs the key `bucket`."
+  }
 }
 
 ################################################################################
@@ -449,25 +452,25 @@ variable "unchecked_disruption_budgets" {
 }
 
 variable "aws" {
-  description = "Settings for a cluster on AWS."
-  type = object({
-    autoscaling_role_arn           = optional(string)
-    control_plane_instance_profile = optional(string)
-    disk_kms_key_arn               = optional(string)
-    permissions_boundary           = optional(string)
-    worker_instance_profile        = optional(string)
-  })
-  default = null
+  description = "Settings for a cluster on AWS. `aws` only takes the keys `autoscaling_role_arn`, `control_plane_instance_profile`, `disk_kms_key_arn`, `permissions_boundary`, `worker_instance_profile`."
+  type        = map(string)
+  default     = null
+
+  validation {
+    condition     = length(setsubtract(try(keys(var.aws), []), ["autoscaling_role_arn", "control_plane_instance_profile", "disk_kms_key_arn", "permissions_boundary", "worker_instance_profile"])) == 0
+    error_message = "`aws` only takes the keys `autoscaling_role_arn`, `control_plane_instance_profile`, `disk_kms_key_arn`, `permissions_boundary`, `worker_instance_profile`."
+  }
 }
 
 variable "gcp" {
-  description = "Settings for a cluster on Google Cloud."
-  type = object({
-    control_plane_service_account = optional(string)
-    disk_kms_key_name             = optional(string)
-    worker_service_account        = optional(string)
-  })
-  default = null
+  description = "Settings for a cluster on Google Cloud. `gcp` only takes the keys `control_plane_service_account`, `disk_kms_key_name`, `worker_service_account`."
+  type        = map(string)
+  default     = null
+
+  validation {
+    condition     = length(setsubtract(try(keys(var.gcp), []), ["control_plane_service_account", "disk_kms_key_name", "worker_service_account"])) == 0
+    error_message = "`gcp` only takes the keys `control_plane_service_account`, `disk_kms_key_name`, `worker_service_account`."
+  }
 }
 
 variable "health_check" {
@@ -486,28 +489,37 @@ variable "health_check" {
 }
 
 variable "restore_from" {
-  description = "Snapshot of etcd to create the cluster from. It has no effect on an existing cluster."
+  description = "Snapshot of etcd to create the cluster from. It has no effect on an existing cluster. `restore_from.aws` only takes the keys `expected_bucket_owner`. Set `restore_from.aws.expected_bucket_owner` instead of `restore_from.expected_bucket_owner`."
   type = object({
-    bucket       = string
-    cloud_region = optional(string)
-    key          = string
-    secrets_key  = optional(string)
-    aws = optional(object({
-      expected_bucket_owner = optional(string)
-    }))
+    bucket                = string
+    cloud_region          = optional(string)
+    key                   = string
+    secrets_key           = optional(string)
+    aws                   = optional(map(string))
+    expected_bucket_owner = optional(any)
   })
   default = null
+
+  validation {
+    condition     = length(setsubtract(try(keys(var.restore_from.aws), []), ["expected_bucket_owner"])) == 0
+    error_message = "`restore_from.aws` only takes the keys `expected_bucket_owner`."
+  }
+
+  validation {
+    condition     = try(var.restore_from.expected_bucket_owner, null) == null
+    error_message = "Set `restore_from.aws.expected_bucket_owner` instead of `restore_from.expected_bucket_owner`."
+  }
 }
 
 variable "timeouts" {
-  description = "Timeouts of operations, such as `30m`, `1h30m` or `90s`."
-  type = object({
-    create = optional(string)
-    delete = optional(string)
-    read   = optional(string)
-    update = optional(string)
-  })
-  default = null
+  description = "Timeouts of operations, such as `30m`, `1h30m` or `90s`. `timeouts` only takes the keys `create`, `delete`, `read`, `update`."
+  type        = map(string)
+  default     = null
+
+  validation {
+    condition     = length(setsubtract(try(keys(var.timeouts), []), ["create", "delete", "read", "update"])) == 0
+    error_message = "`timeouts` only takes the keys `create`, `delete`, `read`, `update`."
+  }
 }
 
 # END attributes
