@@ -116,7 +116,7 @@ mod tests {
     fn round_trips_states_and_plans() {
         let plan = decoded(encode_plan(3, Some(&7u8), &"note"));
         assert_eq!(plan.planned::<String>().unwrap(), "note");
-        assert!(plan.errors.is_empty());
+        assert_eq!(plan.errors, [""; 0]);
         assert_eq!((plan.version, plan.private), (3, Some(json!(7))));
         let state = decoded(encode_state(3, Some(&7u8)));
         assert_eq!(state.planned::<String>().unwrap(), "");
