@@ -31,5 +31,7 @@ mod live;
 mod repo;
 mod schemas;
 #[cfg(unix)]
+mod stored;
+#[cfg(unix)]
 mod untrusted;
 mod validate;

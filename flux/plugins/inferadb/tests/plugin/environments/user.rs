@@ -97,7 +97,7 @@ impl User {
     }
 
     /// Returns a command for the plugin. Git reaches the product through a shell in place of SSH.
-    fn command(&self, line: &str) -> Command {
+    pub(crate) fn command(&self, line: &str) -> Command {
         let words: Vec<&str> = line.split_whitespace().collect();
         let mut command = self.repo.command(&words);
         command
@@ -165,6 +165,10 @@ impl User {
     }
 
     pub(crate) fn validate_with(&self, options: &str) -> Ran {
+        Ran::new(&self.validation(options).output().unwrap())
+    }
+
+    pub(crate) fn validation(&self, options: &str) -> Command {
         let gateway = entries(&charts())
             .into_iter()
             .find(|path| path.to_string_lossy().contains("/gateway-helm-"))
@@ -173,7 +177,7 @@ impl User {
         validate
             .arg(gateway.join("charts/crds/crds/generated"))
             .env("INFERADB_SCHEMA_DIR", test_support::schemas());
-        Ran::new(&validate.output().unwrap())
+        validate
     }
 
     /// Returns the objects of a cluster.
@@ -191,20 +195,27 @@ impl User {
 
     /// Lets each region of `qa` follow the file, as `apply` does in the end.
     pub(crate) fn deploy(&self) {
-        let mut file = self.read("environments/qa.yaml");
+        for (region, _) in self.environment().deployed_regions() {
+            self.deploy_region("qa", region);
+        }
+        self.init("qa");
+    }
+
+    /// Gives a region the values of its environment's file, and generates nothing.
+    pub(crate) fn deploy_region(&self, environment: &str, region: &str) {
+        let mut file = self.read(&format!("environments/{environment}.yaml"));
+        let folder = format!("patches/{environment}/");
         let files = self.files().into_keys();
         let patches = files.filter_map(|path| {
-            let layer = path.strip_prefix("patches/qa/")?.strip_suffix(".yaml")?;
+            let layer = path.strip_prefix(&folder)?.strip_suffix(".yaml")?;
             (!layer.contains('/')).then(|| (layer.to_owned(), self.yaml(&path)))
         });
         let patches: Value = patches.collect();
         if patches != json!({}) {
             file = format!("{file}patches: {patches}\n");
         }
-        for (_, deployed) in self.environment().deployed_regions() {
-            self.repo.write(&deployed, &file);
-        }
-        self.init("qa");
+        let deployed = format!("environments/{environment}.applied/{region}.yaml");
+        self.repo.write(&deployed, &file);
     }
 
     pub(crate) fn environment(&self) -> Environment {
