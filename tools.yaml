@@ -8,8 +8,8 @@
 #   go         a package of a Go module in acceptance-tests, whose go.sum has the checksums
 #   recipe     files that xtask/toolbox derives from Go modules
 #
-# A program that we deploy, or that Flux links, has its version of versions.yaml. Any other has its latest release, unless a
-# comment says why not. Add a `sha256` only for a file that you have downloaded.
+# Keep a program that we deploy, or that Flux links, at the deployed version. Update any other to the latest release that its
+# sources have, unless a comment says why not. Add a `sha256` only for a file that you have downloaded.
 
 # ── What `make test` uses
 
