@@ -217,7 +217,7 @@ fn lists_the_choices_for_an_unknown_environment_or_region() {
     workspace
         .run("smoke prod-nyc1")
         .exits(2)
-        .says("error: unknown environment `prod-nyc1`. Available: prod.");
+        .says("`prod-nyc1` is a cluster. Commands take ENV or ENV REGION, here `prod nyc1`.");
     for command in ["smoke", "status", "backup now"] {
         workspace
             .run(&format!("{command} prod lon1"))
