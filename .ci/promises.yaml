@@ -9,6 +9,7 @@ The quickstart works without a cloud account:
 One apply creates a healthy cluster on each cloud:
   - creates_scales_and_destroys_in_the_sandbox
   - creates_scales_and_destroys_on_docker
+  - the_plan_reads_each_answer_about_public_buckets
 
 The next apply resumes a killed one, without creating anything twice:
   - resumes_a_cluster_that_was_killed_halfway
@@ -70,3 +71,8 @@ Clusters on AWS run in private and existing networks:
 
 An environment spans clouds, with DNS failover between them:
   - one_primary_shares_its_name_with_several_secondaries
+
+What users stored opens in every later release:
+  - stored::states
+  - stored::names
+  - stored::decoding

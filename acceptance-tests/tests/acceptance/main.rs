@@ -35,6 +35,7 @@ mod plugin_requests;
 mod quickstart;
 mod region;
 mod security;
+mod stored;
 mod test_cloud;
 mod upgrades;
 mod validation;

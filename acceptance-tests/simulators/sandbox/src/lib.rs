@@ -14,7 +14,7 @@ pub mod virtual_machines;
 
 pub use sandbox_aws::{self as aws, python};
 pub use sandbox_core::image_factory::disk::DiskImageSize;
-pub use sandbox_core::site::NUMBERS;
+pub use sandbox_core::site::{NUMBERS, Site};
 pub use sandbox_core::{Object, cli_config, instance_host, kube_api, ledger, load_balancer, nodes};
 pub use sandbox_digitalocean as digitalocean;
 pub use sandbox_gcp as gcp;

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use sandbox::ledger::{Call, Ledger, Outcome, Plane};
-use sandbox::nodes::NodeHost;
-use sandbox::{DiskImageSize, Object, Sandbox, SandboxConfig, digitalocean, gcp};
+use sandbox::nodes::{NodeHost, Timing};
+use sandbox::{DiskImageSize, Object, Sandbox, SandboxConfig, Site, digitalocean, gcp};
 use terraform_driver::workspace::Install;
 use terraform_driver::{Kind, Tool, Workspace};
 use test_support::versions::PREVIOUS_TALOS;
@@ -76,24 +76,38 @@ impl World {
 
     /// Starts the cloud of the running test.
     pub(crate) async fn start() -> Self {
+        Self::start_as(None).await
+    }
+
+    /// Starts the cloud of the running test as the sandbox with this number, which determines its
+    /// addresses. `None` takes the first free number. A Docker engine has its own numbers.
+    pub(crate) async fn start_as(number: Option<u8>) -> Self {
+        let disk_images = DiskImageSize::Small;
+        let site = async || {
+            let site = Site::start(number, Ledger::new(), &Timing::default(), disk_images).await;
+            let site = site.unwrap();
+            (Some(site.network()), site)
+        };
         match Cloud::selected() {
             Cloud::Aws => {
                 Self::start_with(SandboxConfig {
-                    disk_images: DiskImageSize::Small,
+                    number,
+                    disk_images,
                     ..SandboxConfig::default()
                 })
                 .await
             }
-            Cloud::DigitalOcean => Self::new(Stage::DigitalOcean(
-                digitalocean::Sandbox::start(digitalocean::Config::default())
-                    .await
-                    .unwrap(),
-            )),
+            Cloud::DigitalOcean => {
+                let (network, site) = site().await;
+                let config = digitalocean::Config::default();
+                let cloud = digitalocean::Sandbox::start_at(site, config, network).await;
+                Self::of_digitalocean(cloud.unwrap())
+            }
             Cloud::Gcp => {
                 test_support::tool("google-discovery", "google-discovery");
-                Self::new(Stage::Gcp(
-                    gcp::Sandbox::start(gcp::Config::default()).await.unwrap(),
-                ))
+                let (network, site) = site().await;
+                let cloud = gcp::Sandbox::start_at(site, gcp::Config::default(), network).await;
+                Self::new(Stage::Gcp(cloud.unwrap()))
             }
             Cloud::Docker => Self::new(Stage::Docker(Engine::open())),
         }

@@ -9,6 +9,19 @@ use serde_json::{Value as Json, json};
 use crate::state::{State, items, text};
 
 const BUCKET: &str = "bucket";
+const OTHER_KINDS: [&str; 11] = [
+    "domain",
+    "domain_record",
+    "droplet",
+    "firewall",
+    "image",
+    "key",
+    "load_balancer",
+    "ssh_key",
+    "tag",
+    "volume",
+    "vpc",
+];
 
 pub(crate) fn read(state: &State) -> BTreeMap<String, Json> {
     let objects = state
@@ -53,7 +66,7 @@ pub(crate) fn write(state: &mut State, key: &str, object: Json) -> Option<()> {
             .cloned();
         return Some(());
     }
-    let kind = state.objects.keys().find(|key| key.0 == kind)?.0;
+    let kind = OTHER_KINDS.into_iter().find(|known| *known == kind)?;
     for tag in items(&object["tags"]) {
         state
             .objects
