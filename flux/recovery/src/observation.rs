@@ -93,7 +93,9 @@ impl Observation {
     }
 
     pub(crate) fn databases(&self) -> impl Iterator<Item = &Database> {
-        self.regions.iter().filter_map(|it| it.database.known())
+        self.regions
+            .iter()
+            .filter_map(|region| region.database.known())
     }
 
     pub(crate) fn others(&self, name: Name) -> impl Iterator<Item = &Database> {
@@ -103,46 +105,58 @@ impl Observation {
     /// Returns the regions whose database has not answered.
     pub fn silent(&self) -> impl Iterator<Item = Name> {
         let is_silent = |region: &&Region| region.database.known().is_none();
-        self.regions.iter().filter(is_silent).map(|it| it.name)
+        self.regions
+            .iter()
+            .filter(is_silent)
+            .map(|region| region.name)
     }
 
-    /// Returns the database whose data should serve. The role only breaks ties, because Git can be
-    /// reverted and a region can be rebuilt.
+    /// Returns the database whose data should serve.
+    ///
+    /// The data decides, and the role only breaks ties, because Git can be reverted and a region
+    /// can be rebuilt. For example, a rebuilt nyc1 has the role `active` and an empty database, and
+    /// sfo1 has a copy of `1.nyc1`. sfo1 is the leader. Otherwise, `replicate` would replace the
+    /// only real data with the empty database.
     pub fn leader(&self) -> Option<&Database> {
-        let is_active = |it: &Database| self.role(it.name) == Some(Role::Active);
+        let is_active = |database: &Database| self.role(database.name) == Some(Role::Active);
         let is_accepted = |own: Stamp| {
             let mut all = self.databases().filter_map(Database::data);
             all.any(|other| other.identity == own.identity && other.is_established())
         };
         // A new, empty database only counts as the active writer, and only if no region knows of
         // real data. Otherwise, a rebuilt region could lead.
-        let is_candidate = |it: &&Database| {
-            it.data().is_some() || (it.is_writer() && is_active(it) && !self.is_superseded(it))
+        let is_candidate = |database: &&Database| {
+            database.data().is_some()
+                || (database.is_writer() && is_active(database) && !self.is_superseded(database))
         };
-        self.databases().filter(is_candidate).max_by_key(|it| {
-            // Earlier criteria win. A decided failover comes first, because it cannot be cancelled.
-            // The next four keep a rebuilt, discarded, empty or restored database from replacing
-            // the live data. Then come the highest epoch, its original, and its most current copy.
-            let established = it.data().filter(|stamp| stamp.is_established());
-            (
-                self.promise(it),
-                it.data().is_some_and(is_accepted),
-                !it.is_discarded(),
-                it.data().is_some(),
-                !it.is_restored,
-                established.map(|stamp| stamp.epoch),
-                it.is_original(),
-                it.heartbeat.filter(|_| established.is_some()),
-                is_active(it),
-            )
-        })
+        self.databases()
+            .filter(is_candidate)
+            .max_by_key(|database| {
+                // Earlier criteria win. A decided failover comes first, because it cannot be
+                // cancelled. The next four criteria keep a rebuilt, discarded, empty or restored
+                // database from replacing the live data. Then come the highest epoch, its original,
+                // and its most current copy.
+                let established = database.data().filter(|stamp| stamp.is_established());
+                (
+                    self.promise(database),
+                    database.data().is_some_and(is_accepted),
+                    !database.is_discarded(),
+                    database.data().is_some(),
+                    !database.is_restored,
+                    established.map(|stamp| stamp.epoch),
+                    database.is_original(),
+                    database.heartbeat.filter(|_| established.is_some()),
+                    is_active(database),
+                )
+            })
     }
 
     /// Returns the other regions that answer, but do not get the commits of `active`.
     pub fn not_following(&self, active: Name) -> impl Iterator<Item = Name> {
         let source = self.database(active);
         let others = self.others(active);
-        let others = others.filter(move |other| !source.is_some_and(|it| other.follows(it)));
+        let others =
+            others.filter(move |other| !source.is_some_and(|source| other.follows(source)));
         others.map(|other| other.name)
     }
 
@@ -162,7 +176,7 @@ impl Observation {
         let is_newer = |stamp| own.is_older_than(stamp);
         self.others(database.name)
             .filter(|other| !other.is_restored && other.data().is_some_and(is_newer))
-            .max_by_key(|other| (other.stamp.map(|it| it.epoch), other.is_original()))
+            .max_by_key(|other| (other.stamp.map(|stamp| stamp.epoch), other.is_original()))
     }
 
     /// Returns the stamps of all epochs that are known to have begun.
@@ -170,11 +184,15 @@ impl Observation {
     /// It leaves out announced epochs and restored data that waits for a promotion. Neither has
     /// accepted a write, and counting them would make the active region look outdated.
     pub(crate) fn stamps(&self) -> impl Iterator<Item = Stamp> {
-        self.databases().flat_map(|it| {
-            let copied = it.source.filter(|_| it.successor().is_none());
-            [it.stamp.filter(|_| !it.is_restored), it.fence, copied]
-                .into_iter()
-                .flatten()
+        self.databases().flat_map(|database| {
+            let copied = database.source.filter(|_| database.successor().is_none());
+            [
+                database.stamp.filter(|_| !database.is_restored),
+                database.fence,
+                copied,
+            ]
+            .into_iter()
+            .flatten()
         })
     }
 
@@ -184,13 +202,17 @@ impl Observation {
     /// that was removed. Neither does discarded data, or restored data, whose backup can be from
     /// anywhere.
     pub(crate) fn unknown_region(&self) -> Option<Name> {
-        let named = self.databases().flat_map(|it| {
-            let own = it.stamp.filter(|_| it.is_intact() && !it.is_restored);
+        let named = self.databases().flat_map(|database| {
+            let own = database
+                .stamp
+                .filter(|_| database.is_intact() && !database.is_restored);
             let is_kept = |stamp: &Stamp| {
-                let is_own = it.stamp.is_some_and(|own| own.identity == stamp.identity);
-                !is_own || !it.is_discarded()
+                let is_own = database
+                    .stamp
+                    .is_some_and(|own| own.identity == stamp.identity);
+                !is_own || !database.is_discarded()
             };
-            [own, it.source, it.fence]
+            [own, database.source, database.fence]
                 .into_iter()
                 .flatten()
                 .filter(is_kept)
@@ -213,16 +235,18 @@ impl Observation {
     /// `except` leaves out the epochs planned for one region. Otherwise, a failover would outbid
     /// its own announcement at every step.
     pub(crate) fn highest_counter(&self, except: Option<Name>) -> u32 {
-        let planned = self.databases().flat_map(|it| {
-            let successor = it.successor().map(|stamp| stamp.epoch);
+        let planned = self.databases().flat_map(|database| {
+            let successor = database.successor().map(|stamp| stamp.epoch);
             let successor = successor.filter(|epoch| Some(epoch.region) != except);
-            let promised = it.promised_counter().filter(|_| Some(it.name) != except);
-            let own = it.stamp.map(|stamp| stamp.epoch.counter);
+            let promised = database
+                .promised_counter()
+                .filter(|_| Some(database.name) != except);
+            let own = database.stamp.map(|stamp| stamp.epoch.counter);
             [
-                successor.map(|it| it.counter),
+                successor.map(|epoch| epoch.counter),
                 promised,
                 own,
-                Some(it.ceiling),
+                Some(database.ceiling),
             ]
         });
         let begun = self.stamps().map(|stamp| stamp.epoch.counter);

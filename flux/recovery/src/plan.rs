@@ -89,7 +89,8 @@ pub enum Action {
     Switch(Name),
     /// Runs `fdbdr abort`, which also unlocks. The stored operation keeps the gate closed.
     EndReplication,
-    /// The same, and this source stops keeping mutations for the region, but not for others.
+    /// Runs `fdbdr abort` too, and makes this source stop keeping mutations for the region. The
+    /// source's other standbys stay.
     Detach(Name),
     /// Begins the epoch with this counter, unlocks the database, and stores the outcome.
     Activate(u32),

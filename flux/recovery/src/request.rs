@@ -21,7 +21,7 @@ pub enum Request {
         /// Whether a standby that replicates gets a new copy too.
         rebuilds: bool,
     },
-    /// Replaces the data of a region with that of a backup.
+    /// Replaces the data of a region with a backup.
     Restore(Name),
     /// Cancels a failover to a region.
     AbortFailover(Name),

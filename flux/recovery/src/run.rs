@@ -49,7 +49,11 @@ impl Run {
     pub fn next(&self, observation: &Observation) -> Result<Plan, Refusal> {
         // Whoever has taken a lease may have undone steps that this run remembers as taken, such as
         // a backup. Continuing would skip them, and would take the lease back from that person.
-        for step in self.taken.iter().filter(|it| it.action == Action::Lease) {
+        for step in self
+            .taken
+            .iter()
+            .filter(|step| step.action == Action::Lease)
+        {
             let database = observation.database(step.region);
             if database.is_some_and(|database| database.lease != Lease::Ours) {
                 return Err(Reason::LeaseLost(step.region).advise(Advice::Review));
@@ -75,7 +79,7 @@ impl Run {
         let has_returned = |region, data| {
             self.approved.contains(&Stake::StaysUnlocked(region))
                 && (self.approved.iter())
-                    .any(|it| matches!(it, Stake::Promotes(_, own) if *own == data))
+                    .any(|approved| matches!(approved, Stake::Promotes(_, own) if *own == data))
         };
         self.approved.contains(&stake)
             || matches!(stake, Stake::Stops(region, data) if has_returned(region, data))

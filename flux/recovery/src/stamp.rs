@@ -37,7 +37,7 @@ pub struct Stamp {
 pub struct NextCounter {
     /// The lowest counter.
     pub counter: u32,
-    /// How many counters it leaves out above that of the backup.
+    /// How many counters to skip above the backup's counter.
     pub skipped: u32,
 }
 

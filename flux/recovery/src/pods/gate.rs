@@ -10,7 +10,7 @@ use crate::stamp::{Name, Stamp};
 const MINUTE: Duration = Duration::from_mins(1);
 const MAX_WAIT_FOR_STANDBY: Duration = Duration::from_mins(5);
 
-/// How the epoch of another region compares with the own one.
+/// How the epoch of another region compares with the epoch of the gate's own region.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Verdict {
@@ -23,7 +23,7 @@ pub enum Verdict {
 }
 
 impl Verdict {
-    /// Compares with a stamp whose signature is right.
+    /// Compares the region's own stamp with another one, whose signature the caller has verified.
     pub fn of(own: Stamp, other: Stamp) -> Self {
         if own.is_older_than(other) {
             Self::Newer
@@ -42,7 +42,7 @@ pub struct Sight {
     pub public: Public,
     /// The stamp that its own region offers.
     pub stamp: Option<Stamp>,
-    /// `None` if no heartbeat has said anything.
+    /// The state of the region's database. `None` if no heartbeat has reported it.
     pub database: Option<Availability>,
 }
 
@@ -111,19 +111,26 @@ pub struct Gate {
 }
 
 impl Gate {
-    /// Returns `None` until it has decided. Ready pods then stay ready, and new pods wait.
+    /// Returns whether the gate is open, or `None` until it has decided. While it has not, ready
+    /// pods stay ready, and new pods wait.
     pub fn is_open(&self) -> Option<bool> {
         self.is_open
     }
 
-    /// Decides one round.
+    /// Opens or closes the gate for what it has seen in one round, and returns the reason.
+    ///
+    /// A closed gate makes all clients of the database unready, so closing by mistake is an outage.
+    /// The gate therefore keeps its state while it merely cannot look. For example, the NAT gateway
+    /// of nyc1 fails, so the gate cannot ask the public name, but requests still arrive and are
+    /// served.
     pub fn decide(&mut self, sight: &Sight, now: Duration) -> Reason {
         let reason = self.judge(sight, now);
         self.is_open = match reason {
             Reason::Free => Some(true),
             // A failed NAT gateway or DNS server must not make all ready clients unready.
             Reason::CutOff => self.is_open,
-            // A new gate may only be a new pod in a region that serves.
+            // A gate that has not decided yet may just be a new pod in a region that serves. It
+            // stays undecided, so that the ready clients stay ready.
             Reason::Unconfirmed => self.is_open.map(|_| false),
             Reason::HigherEpoch
             | Reason::OtherRegionServes
@@ -136,12 +143,24 @@ impl Gate {
         reason
     }
 
+    /// Returns the reason for the gate's state. The first check that matches decides.
+    ///
+    /// A region cannot know whether a standby was promoted while it was gone, and Git may still
+    /// give it the role `active`. If it passed its health check at once, DNS would send clients to
+    /// old data, and their writes would be lost. For example, nyc1 is cut off for an hour, and sfo1
+    /// is promoted. The gate of nyc1 closes after a minute without traffic and without a standby's
+    /// confirmation, so it is already closed when nyc1 returns. It then sees sfo1 under the public
+    /// name, and stays closed.
+    ///
+    /// If no other region answers after an outage, the gate waits for a standby to confirm that it
+    /// is still locked. The wait ends after five minutes, so that a lost standby cannot keep the
+    /// active region down.
     fn judge(&mut self, sight: &Sight, now: Duration) -> Reason {
         let within = |limit, event: Option<Duration>| {
             event.is_some_and(|time| now.saturating_sub(time) < limit)
         };
         let is_silent = matches!(sight.public, Public::CutOff { is_reachable } if !is_reachable);
-        // A new gate has not watched for a minute yet.
+        // A new gate counts from its start, because it has not watched for a minute yet.
         if !is_silent || self.contact.is_none() {
             self.contact = Some(now);
         }
@@ -167,7 +186,8 @@ impl Gate {
             self.outage = Some(now);
             return reason;
         }
-        // No client arrives now. Those that arrive after the outage are faster than the next round.
+        // Closing now costs nothing, because no client can reach the region. Closing later would be
+        // too late: after the outage, clients arrive before the gate's next round.
         if !within(MINUTE, self.contact) && sight.database == Some(Availability::Unconfirmed) {
             return Reason::Isolated;
         }
@@ -191,7 +211,13 @@ impl Gate {
         Reason::Free
     }
 
-    /// Returns why it yields to another region, if it does.
+    /// Returns why the gate yields to another region that answers the public name, if it does.
+    ///
+    /// The gate yields to a region that proves a higher epoch, or that serves. The exception is a
+    /// region with older data, or with a new database while the gate's own data is established. DNS
+    /// prefers the primary region, so always yielding would keep the wrong data in service. For
+    /// example, nyc1 returns with `1.nyc1`, and answers the public name again. The gate of sfo1,
+    /// which has `2.sfo1`, stays open, and nyc1 locks itself when it learns of that epoch.
     fn meet(&mut self, peer: &Peer, is_established: bool, now: Duration) -> Option<Reason> {
         let is_new = peer.stamp.is_some_and(|stamp| !stamp.is_established());
         let is_original = peer
@@ -201,8 +227,7 @@ impl Gate {
             self.other_region = Some(now);
             Some(Reason::HigherEpoch)
         } else if is_original && (peer.verdict == Verdict::Older || (is_new && is_established)) {
-            // That region locks itself now, or closes its gate once it sees this one. Yielding
-            // would leave its old or empty data in service.
+            // The other region locks itself now, or closes its gate once it sees this region.
             self.other_region = None;
             None
         } else if peer.serves {

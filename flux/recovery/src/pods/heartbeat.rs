@@ -8,9 +8,10 @@ use super::keys::{Activity, Keys};
 use crate::database::RestoreState;
 use crate::stamp::{Epoch, Identity, Name, NextCounter, Stamp};
 
-/// A recovery takes seconds, and must not take the region out of DNS.
+/// How long a database may answer no read before it counts as unavailable. A recovery of
+/// FoundationDB takes seconds, and must not take the region out of DNS.
 const MAX_SILENCE: Duration = Duration::from_secs(30);
-/// Standbys confirm every five seconds.
+/// How long a standby's confirmation holds. Standbys confirm every five seconds.
 const MAX_STANDBY_SILENCE: Duration = Duration::from_secs(25);
 
 /// What clients would find.
@@ -28,7 +29,8 @@ pub enum Availability {
 }
 
 impl Availability {
-    /// Returns what holds when the last read was `silence` ago, and had the result `last`.
+    /// Returns the availability of a database whose last answered read was `silence` ago, and had
+    /// the result `last`.
     pub fn after(last: Option<Self>, silence: Duration) -> Option<Self> {
         if silence < MAX_SILENCE {
             last
@@ -65,22 +67,34 @@ pub enum Beat {
     Withdraw,
     /// Locks the database for good, because of this stamp.
     Fence(Stamp),
-    /// Nothing, because it has locked the database before.
+    /// Does nothing, because the database is already fenced and locked.
     StayFenced,
-    /// Forgets the standbys of a locked database or a copy. Whoever unlocks it decides that it is
-    /// the active one.
+    /// Keeps clients from a locked database or a copy, and forgets when a standby last confirmed.
+    /// Whoever unlocks the database decides that it is the active one, so it need not wait for its
+    /// earlier standbys.
     StandBy,
     /// Lets clients use the database.
     Serve {
         /// Whether it has no standby, or one has recently confirmed that it is locked.
         is_confirmed: bool,
-        /// Whether it commits the time.
+        /// Whether it commits a heartbeat with the current time.
         commits: bool,
     },
 }
 
 impl Beat {
-    /// Decides one round.
+    /// Decides what the heartbeat does in one round.
+    ///
+    /// A database only serves if it is unlocked, no command replaces its data, and its epoch names
+    /// its own region. As soon as another region proves a higher epoch of the same data, the
+    /// database locks itself for good. A promotion cannot lock a region that it cannot reach, so
+    /// that region would otherwise stay a second writer. For example, nyc1 returns from an outage
+    /// with `1.nyc1`, and hears of `102.sfo1`. It locks itself without any command, whatever its
+    /// role.
+    ///
+    /// A database whose data is being replaced, or waits for a promotion, takes no part in that
+    /// exchange. For example, a backup that was restored into sfo1 has the highest counter but old
+    /// commits, and must not fence nyc1.
     pub fn decide(keys: &Keys, pulse: &Pulse<'_>) -> Self {
         let is_idle = keys.activity == Activity::Idle;
         let is_writable = is_idle && !keys.is_locked;
@@ -96,7 +110,7 @@ impl Beat {
             return Self::Withdraw;
         }
         if let Some(fence) = keys.fence.filter(|_| keys.is_fenced()) {
-            // Somebody may have unlocked it by hand.
+            // Somebody may have unlocked the fenced database by hand, so it is locked again.
             return if keys.is_locked {
                 Self::StayFenced
             } else {
@@ -136,16 +150,22 @@ impl Beat {
     }
 }
 
-/// Returns the stamp with which the pods activate restored data, or `None` if they must not yet.
-/// The command that has left the restore to them has asked for `next`. Data without a stamp gets
-/// the `identity`.
+/// Returns the stamp with which the pods activate restored data, or `None` if they must not.
+///
+/// The pods finish a restore whose command is gone. They must activate neither part of a backup,
+/// nor data that was fenced meanwhile. The command has chosen `next` before anybody knew the
+/// counter in the backup, and the new epoch must be above both. Otherwise, an old copy could look
+/// newer than the restored data, and fence it. For example, the command has asked for the counter 4
+/// and skips none, but the backup has `7.sfo1`. The restored data in nyc1 then gets `8.nyc1`.
+///
+/// The data keeps the identity of the backup. Data without a stamp gets `identity`.
 pub fn restored_stamp(
     keys: &Keys,
     restore: RestoreState,
     (next, region): (NextCounter, Name),
     identity: Identity,
 ) -> Option<Stamp> {
-    // An aborted restore is unlocked too.
+    // The lock alone does not show the end of a restore, because an abort unlocks too.
     if restore != RestoreState::Completed || keys.is_locked || keys.fence.is_some() {
         return None;
     }

@@ -3,7 +3,8 @@
 use crate::database::Operation;
 use crate::stamp::{Name, Stamp};
 
-/// The keys at one version. [`crate::Database`] describes those that both have.
+/// The keys of a database, as read at one commit version. [`crate::Database`] describes the fields
+/// that both types have.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[expect(missing_docs, reason = "see `Database`")]
 pub struct Keys {
@@ -21,7 +22,7 @@ pub struct Keys {
 /// What an unfinished command means for the pods.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Activity {
-    /// There is none.
+    /// No command is unfinished.
     #[default]
     Idle,
     /// The database serves, but has no heartbeat and starts no backup.

@@ -9,9 +9,9 @@ use crate::stamp::Stamp;
 /// One of the two databases.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Side {
-    /// That of the agents' own region.
+    /// The database in the region where the agents run.
     Local,
-    /// That of the region with the role `active`.
+    /// The database in the region with the role `active`.
     Remote,
 }
 
@@ -23,23 +23,34 @@ pub struct Link {
     pub copies_in: bool,
     /// Whether agents may copy in the other direction, as they do after a switch.
     pub copies_back: bool,
-    /// The database with old data, and the stamp because of which it is locked.
+    /// The database that must be locked because it has old data, and the stamp that it yields to.
     pub fence: Option<(Side, Stamp)>,
     /// Whether the standby tells the remote database that it has not been promoted.
     pub confirms: bool,
 }
 
 impl Link {
-    /// How long a check holds. Without new ones, another database could replace the source.
+    /// How long the agents may run after a check. If they ran on without new checks, another
+    /// database could replace the source unnoticed.
     pub const VALIDITY: Duration = Duration::from_secs(30);
 
+    /// Decides which agents may run, which database is fenced, and whether the standby confirms.
+    ///
+    /// The agents copy from whichever database answers at the source's address. So they only run
+    /// while that database has the stamp that the copy began with. For example, nyc1 is rebuilt,
+    /// and its new database has another identity. Without the check, the agents would continue from
+    /// that database, and could damage the copy in sfo1, which is the only one left.
+    ///
+    /// A confirmation tells the active region that this standby was not promoted, and lets its gate
+    /// open after an outage. So only a standby that is locked, idle and still fed confirms.
     /// `is_fed` says whether the remote database keeps its mutations for the local one.
     pub fn decide(local: &Keys, remote: &Keys, is_fed: bool) -> Self {
         let successor = remote.source.map(|stamp| stamp.epoch.region);
         let is_successor = successor.is_some() && successor == local.region;
-        // A switch to a third region is about to copy into the source. That would pass through to
-        // this copy, which would then have the new stamp without following its region. A promotion
-        // copies nothing into the source, and seals it.
+        // A switch to a third region is about to reverse the replication into the source, and the
+        // source would pass those commits on to this copy. The copy would then have the new stamp
+        // without following the new active region, so nothing would fence it. A promotion, which
+        // the seal shows, copies nothing into the source.
         let is_switching_away =
             remote.is_locked && !remote.is_sealed && successor.is_some() && !is_successor;
         let copies_in = local.source == remote.stamp
@@ -63,7 +74,12 @@ impl Link {
     }
 }
 
-/// Returns the stamp of `other` if `own` yields to it.
+/// Returns the stamp of `other` if `own` must be fenced because of it.
+///
+/// A fence is permanent, so a stamp only counts while no command replaces the data of either
+/// database, and never if it belongs to restored data that waits for a promotion. For example, a
+/// backup that was restored into sfo1 has the highest counter but old commits, and must not fence
+/// the live data in nyc1.
 fn yielding(own: &Keys, other: &Keys) -> Option<Stamp> {
     let (stamp, newer) = own.stamp.zip(other.stamp)?;
     (stamp.yields_to(newer) && !own.is_busy() && !other.is_withdrawn()).then_some(newer)
@@ -80,9 +96,13 @@ pub struct Echo {
 }
 
 impl Echo {
-    /// Returns the age of the copy, at the standby's current version and time. A wrong clock can
-    /// only add to it. The version stands still while a database is down, so the caller must
-    /// discard an echo from before the last recovery.
+    /// Returns the age of the copy, at the standby's current version and time.
+    ///
+    /// The age bounds the loss of a promotion, so it must never be too low. It is the larger of
+    /// what the versions and the clock say, so a wrong clock can only add to it. For example, if
+    /// the standby's clock was set back by an hour, its versions still show that the echo is ten
+    /// minutes old. The version stands still while a database is down, so the caller must discard
+    /// an echo from before the last recovery.
     pub fn age(self, version: Version, now: Duration) -> Option<Duration> {
         let by_clock = now.saturating_sub(self.time);
         Some(version.since(self.version)?.max(by_clock))

@@ -8,6 +8,12 @@ use crate::refusal::{Advice, Reason};
 use crate::request::Request;
 use crate::stamp::Name;
 
+/// Cancels a failover to the region `to`, by unlocking the regions that the failover has locked.
+///
+/// That is only safe while the target proves that it was never promoted. Otherwise, the source
+/// would become a second writer. For example, a promotion of sfo1 has locked nyc1, and is killed.
+/// Before `Commit`, the abort unlocks nyc1, and nothing is lost. After `Commit`, the abort is
+/// refused, with the advice to finish the failover.
 pub(super) fn failover(context: &mut Context<'_>, to: Name) -> Outcome {
     let seen = context.seen;
     let target = context.require(to)?;
@@ -21,10 +27,14 @@ pub(super) fn failover(context: &mut Context<'_>, to: Name) -> Outcome {
     if let Some(silent) = seen.silent().find(|silent| Some(*silent) == original) {
         context.require(silent)?;
     }
-    // Taking the target's lease fails the `Commit` of a failover that still runs. That could
-    // otherwise promote the target after the source is unlocked.
+    // Taking the target's lease makes the `Commit` of a failover that still runs fail. That
+    // failover could otherwise promote the target after the source is unlocked.
     context.lease(target)?;
-    let is_handed_over = |it: &&Database| it.successor().is_some_and(|it| it.epoch.region == to);
+    let is_handed_over = |other: &&Database| {
+        other
+            .successor()
+            .is_some_and(|stamp| stamp.epoch.region == to)
+    };
     let (cancellable, superseded): (Vec<_>, Vec<_>) = seen
         .others(to)
         .filter(is_handed_over)
@@ -44,6 +54,11 @@ pub(super) fn failover(context: &mut Context<'_>, to: Name) -> Outcome {
     Ok(())
 }
 
+/// Cancels `replicate` in one region or in all, as long as the old data is unchanged.
+///
+/// The abort only removes the stored operation, and never unlocks. For example, nyc1 has returned
+/// after a promotion, and `replicate` was killed while it saved the old data. Unlocking nyc1 would
+/// expose that outdated data while sfo1 serves.
 pub(super) fn replicate(context: &mut Context<'_>, standby: Option<Name>) -> Outcome {
     let names = context.seen.regions.iter().map(|region| region.name);
     for name in names.filter(|name| standby.is_none_or(|standby| standby == *name)) {
@@ -64,6 +79,13 @@ pub(super) fn replicate(context: &mut Context<'_>, standby: Option<Name>) -> Out
     Ok(())
 }
 
+/// Stops the restore of a region, and lets the region serve again only if that is safe.
+///
+/// While the old data is unchanged, a region that has accepted writes before the restore is
+/// unlocked, unless another region has taken over. Once the old data is deleted, the region has
+/// only part of the backup, and must stay locked. For example, a restore in nyc1 is aborted after
+/// half of the keys. `fdbrestore abort` alone would unlock the database, and clients would read and
+/// write as if the other half had never existed.
 pub(super) fn restore(context: &mut Context<'_>, name: Name) -> Outcome {
     let seen = context.seen;
     let database = context.require(name)?;

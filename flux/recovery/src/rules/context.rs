@@ -32,8 +32,13 @@ impl<'a> Context<'a> {
         }
     }
 
-    /// Refuses if the regions know of one that the observer does not. That one can serve the newest
-    /// data, which any plan and any other advice would then replace.
+    /// Refuses if a database or a role names a region that the person's checkout does not have.
+    ///
+    /// The unknown region can serve the newest data, which any plan and any other advice would then
+    /// replace. For example, a colleague has added lon1, and has promoted it during an outage of
+    /// nyc1 and sfo1. nyc1 has returned, and its fence names lon1. Among the regions of an older
+    /// checkout, nyc1 has the newest data, and a failover to nyc1 would bring that old data back
+    /// into service. So the only advice is to update the checkout.
     pub(super) fn check_knows_regions(&self) -> Outcome {
         let follows_unknown = |name: &Name| self.seen.role(*name) == Some(Role::StandbyOfUnknown);
         let mut names = self.seen.regions.iter().map(|region| region.name);
@@ -71,7 +76,12 @@ impl<'a> Context<'a> {
         }
     }
 
-    /// Plans to take the lease. Without it, two people could undo each other's steps.
+    /// Plans to take the lease of a database, or refuses if another person holds it.
+    ///
+    /// Without the lease, two people could undo each other's steps. For example, one person
+    /// promotes sfo1 while another runs `replicate`, which deletes the data of sfo1. Each change of
+    /// a database checks the lease in its own transaction, so only one of the two commands can
+    /// continue.
     pub(super) fn lease(&mut self, database: &Database) -> Outcome {
         match database.lease {
             Lease::Taken => return Err(Reason::Leased(database.name).advise(Advice::TakeOver)),
@@ -81,8 +91,13 @@ impl<'a> Context<'a> {
         Ok(())
     }
 
-    /// Refuses while a restore is unfinished. Its agents could overwrite the data that the command
-    /// relies on, and its pods could activate the backup afterwards.
+    /// Refuses while a restore is unfinished.
+    ///
+    /// A restore continues without its command. The backup agents could overwrite the data that
+    /// another command relies on, and the pods could activate the backup afterwards. For example,
+    /// the terminal of a restore in nyc1 was closed, and the agents have written half of the
+    /// backup. `failover`, `replicate` and `destroy` cannot use nyc1 until somebody has resumed or
+    /// aborted that restore.
     pub(super) fn check_no_restore(database: &Database) -> Outcome {
         let name = database.name;
         let Some(Operation::Restore { stage, .. }) = database.operation else {
@@ -99,8 +114,12 @@ impl<'a> Context<'a> {
         }
     }
 
-    /// Refuses while another region is about to become active, by a failover or by a restore. Both
-    /// regions would otherwise end up accepting writes.
+    /// Refuses while another region is about to become active, by a failover or by a restore.
+    ///
+    /// Both regions would otherwise end up accepting writes. For example, a failover to sfo1 was
+    /// killed after `Commit`, so sfo1 is still locked, but its promotion can no longer be
+    /// cancelled. A failover to lon1 is then refused, with the advice to finish the failover to
+    /// sfo1.
     pub(super) fn check_no_rival(&self, database: &Database) -> Outcome {
         let own = self.seen.promise(database);
         for other in self.seen.others(database.name) {
@@ -124,8 +143,11 @@ impl<'a> Context<'a> {
         let Some(own) = database.stamp else {
             return Vec::new();
         };
-        let has_yielded =
-            |other: &Database| other.fence.is_some_and(|it| it.identity == own.identity);
+        let has_yielded = |other: &Database| {
+            other
+                .fence
+                .is_some_and(|fence| fence.identity == own.identity)
+        };
         let others = self.seen.others(database.name);
         let stamps = others
             .filter(|other| !has_yielded(other))
@@ -140,8 +162,13 @@ impl<'a> Context<'a> {
         identities
     }
 
-    /// Refuses to prefer a database to unrelated data, unless the person has named that data. A
-    /// rebuilt region could otherwise replace the real data with its empty database.
+    /// Refuses to prefer a database to unrelated data, unless the person has named that data in
+    /// `discard`.
+    ///
+    /// Epochs cannot show which of two identities is the right one. Without this check, a rebuilt
+    /// region could replace the real data with its new database. For example, nyc1 was rebuilt, and
+    /// clients have written a few keys into it, while sfo1 still has the real data. A failover to
+    /// nyc1 is refused, and the advice is a failover to sfo1.
     pub(super) fn check_identity(&self, database: &Database, discard: &[Identity]) -> Outcome {
         let competing = self.competing_identities(database);
         if competing.iter().all(|identity| discard.contains(identity)) {
@@ -163,8 +190,12 @@ impl<'a> Context<'a> {
         })
     }
 
-    /// Locks a region with outdated data, and stores the active stamp there. Otherwise, it could
-    /// serve again as soon as a reverted commit gives it the role `active`.
+    /// Locks a region with outdated data for good, and stores the active stamp there.
+    ///
+    /// The region could otherwise serve again as soon as Git gives it the role `active`. For
+    /// example, nyc1 returns with `1.nyc1` while sfo1 serves `2.sfo1`, and somebody reverts the
+    /// commit of the failover. Flux then starts the services in nyc1, and only the fence is certain
+    /// to keep them from the old data.
     pub(super) fn fence(&mut self, other: &Database, active: Stamp, discard: &[Identity]) {
         // A fence is permanent, so it spares newer data, and unrelated data that nobody has given
         // up.
@@ -178,7 +209,11 @@ impl<'a> Context<'a> {
         }
     }
 
-    /// Stops all changes of the data that is about to be deleted, and saves it.
+    /// Stops all changes of the data that is about to be deleted, and saves the data in a backup.
+    ///
+    /// Outdated data can still have commits that exist nowhere else. For example, nyc1 was cut off,
+    /// and has accepted writes that never reached sfo1 before sfo1 was promoted. `replicate` later
+    /// replaces the data of nyc1, and this backup is then the only place that has those writes.
     pub(super) fn save(&mut self, database: &Database) {
         let name = database.name;
         // Commits that arrive after the backup, from DR agents or from clients, would be deleted
@@ -203,8 +238,14 @@ impl<'a> Context<'a> {
         }
     }
 
-    /// Stores the operation before any data changes. That keeps the gate closed while the data is
-    /// incomplete, and tells the next run whether the data is still worth saving.
+    /// Stores the operation and the highest known counter in a database, before any of its data
+    /// changes.
+    ///
+    /// The stored operation keeps the gate closed while the data is incomplete, and tells the next
+    /// run whether the data is still worth saving. For example, a restore is killed just after it
+    /// has emptied nyc1. Without the stored operation, nyc1 would look like a new database, and
+    /// could serve. The stored counter keeps a later epoch from reusing the counter of the deleted
+    /// stamp.
     pub(super) fn begin(&mut self, database: &Database, operation: impl Fn(Stage) -> Operation) {
         let stage = if database.is_intact() {
             Stage::Intact
@@ -232,7 +273,11 @@ impl<'a> Context<'a> {
         }
     }
 
-    /// Refuses to delete data without a stamp, because nothing shows that it is older than others.
+    /// Refuses to delete data without a stamp.
+    ///
+    /// Without a stamp, nothing shows that the data is older than the data of another region. For
+    /// example, if somebody has cleared the key `stamp` of a locked database by hand, the region
+    /// could still have the only current data. So a person has to decide.
     pub(super) fn check_stamped(database: &Database) -> Outcome {
         if database.is_intact() && !database.is_empty && database.stamp.is_none() {
             return Err(Reason::Unstamped(database.name).advise(Advice::ByHand));

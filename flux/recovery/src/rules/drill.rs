@@ -9,7 +9,12 @@ use crate::request::{Method, Request};
 use crate::stamp::Name;
 
 /// Returns the next command that leads to `home` as the active region, from any point of a drill.
-/// None of these commands loses a commit.
+///
+/// None of these commands loses a commit. While `home` has the newest data, it only needs to be
+/// unlocked. Otherwise, `away` must serve, and `home` must have a complete copy of it, before
+/// `home` takes over. For example, a drill is killed after it has promoted sfo1, and clients have
+/// written there. Going straight back to nyc1 would lose those commits, so the way home is
+/// `replicate` into nyc1, and then a failover.
 pub fn way_home(seen: &Observation, home: Name, away: Name) -> Result<Option<Request>, Refusal> {
     let context = Context::new(seen, &[]);
     context.check_knows_regions()?;
@@ -24,9 +29,6 @@ pub fn way_home(seen: &Observation, home: Name, away: Name) -> Result<Option<Req
         && own.replication == Replication::Complete
         && own.operation.is_none()
         && seen.role(home) == Some(Role::StandbyOf(away));
-    // While `home` has the newest data, it only needs to be unlocked. Otherwise, going straight
-    // back would lose the commits of `away`. So `away` must serve, and `home` must have a complete
-    // copy of it, before `home` takes over.
     Ok(Some(if seen.cancellable_failover(own).is_some() {
         Request::AbortFailover(away)
     } else if seen.leader().is_some_and(|leader| leader.name == home) {
@@ -49,15 +51,19 @@ fn is_active(seen: &Observation, database: &Database) -> bool {
             .all(|other| seen.promise(other).is_none())
 }
 
-/// The drill deletes its region after this. Unless `home` is the active one, that could delete the
-/// only copy of the newest data.
+/// Makes `home` independent of the drill's temporary region, which the drill then deletes.
+///
+/// Unless `home` is the active region and all regions answer, that deletion could remove the only
+/// copy of the newest data. For example, a drill is killed while sfo1 serves. Ending it there would
+/// delete every commit since the failover, so the rule refuses.
 pub(super) fn end(context: &mut Context<'_>, home: Name) -> Outcome {
     let database = context.require(home)?;
     if !is_active(context.seen, database) {
         let leader = context.seen.leader().unwrap_or(database);
         return Err(Reason::NotServing(leader.name).run(failover_to(leader)));
     }
-    // Somebody may have promoted it during an outage of `home`, which cannot know that.
+    // Somebody may have promoted the silent region during an outage of `home`, and `home` cannot
+    // know that.
     if let Some(silent) = context.seen.silent().next() {
         return Err(Reason::MayHaveNewestData(silent).advise(Advice::Repair(silent)));
     }

@@ -12,11 +12,22 @@ use crate::stamp::{Identity, Name, Stamp};
 
 /// How many counters a promotion skips if a region does not answer.
 ///
-/// Each restore in that region raises its counter by one, and no standby learns of it. Its pods
-/// can even finish a restore after the promotion. Without the margin, the restored data could have
-/// the higher epoch when the region returns, and would fence the live data.
+/// Each restore in the silent region raises its counter, and no standby learns of that. The
+/// region's pods can even finish a restore after the promotion. Without the margin, the restored
+/// data could have the higher epoch when the region returns, and would fence the live data. For
+/// example, sfo1 serves `2.sfo1`, and is lost during a restore that will begin `3.sfo1`. A
+/// promotion of nyc1 to `3.nyc1` would yield to that epoch, because the region's name breaks a tie.
+/// So the promotion begins `103.nyc1`.
 const SKIPPED_COUNTERS: u32 = 100;
 
+/// Plans a failover, unless the target lacks a complete copy of the newest known data.
+///
+/// A failover gives the target the highest epoch, and the other copies of the data yield to that
+/// epoch. So promoting an incomplete or outdated copy would take better data out of service. For
+/// example, sfo1 serves `2.sfo1`, and nyc1 returns from an outage with `1.nyc1`. A failover to nyc1
+/// would give up every commit that sfo1 has accepted, so it is refused.
+///
+/// Once the target accepts writes, the plan sets the roles, and fences the regions with old data.
 pub(super) fn plan(
     context: &mut Context<'_>,
     to: Name,
@@ -42,9 +53,10 @@ pub(super) fn plan(
     // the standbys that follow it.
     let active = if target.is_writer() && !seen.is_superseded(target) {
         context.lease(target)?;
-        // An old region that returns from an outage is unlocked too, and a silent region may have
-        // replaced it. Only the role `active` or an unreported activation speaks against that.
-        // Without either, the person must accept that the services may start on old data.
+        // An unlocked target need not be current: it may have returned from an outage during which
+        // a region was promoted that is silent now. Only the role `active`, or an activation whose
+        // outcome nobody has seen yet, shows that the target is current. Without either, the person
+        // must accept that the services may start on old data.
         let is_proven = target.is_unreported || seen.role(to) == Some(Role::Active);
         if !is_proven && seen.silent().next().is_some() {
             context.plan.loss = Loss::Unbounded(Doubt::LaterEpoch);
@@ -67,7 +79,11 @@ pub(super) fn plan(
     Ok(())
 }
 
-/// Advises a restore only if no database that answers has data, because a backup is older.
+/// Refuses a target without a complete copy, and advises how to get one.
+///
+/// It advises a restore only if no database that answers has data, because a restore gives up the
+/// commits since its backup. For example, if the first copy into sfo1 is unfinished and nyc1 still
+/// accepts writes, the advice is to finish that copy with `replicate`.
 fn no_copy(seen: &Observation, region: Name) -> Refusal {
     Reason::NoCopy(region).run(match seen.leader() {
         Some(leader) if leader.is_writer() => Request::replicate(region),
@@ -77,6 +93,13 @@ fn no_copy(seen: &Observation, region: Name) -> Refusal {
 }
 
 /// Plans the steps until the target accepts writes, and returns its new stamp.
+///
+/// The plan finishes a switch that has already brought the last commit, or else runs a switch if
+/// one is possible, or else promotes the target.
+///
+/// The new counter is above every counter that a region has begun or planned. Otherwise, a region
+/// with old data might not yield. For example, sfo1 has a copy of `1.nyc1`, and an interrupted
+/// failover has announced `2.lon1` in nyc1. A failover to sfo1 then begins `3.sfo1`.
 fn activate(
     context: &mut Context<'_>,
     target: &Database,
@@ -97,14 +120,18 @@ fn activate(
     }
     let has_switched = has_switched(seen, target);
     let source = switch_source(seen, target).filter(|_| method == Method::Best);
-    // A switch keeps its announced counter, because the reverse agents only run for that one.
+    // Only a promotion skips counters for a silent region. A switch announces its epoch in the
+    // source, and once the target is active, the agents of the reverse replication only run if the
+    // target has exactly that epoch. So a region that falls silent during the switch must not
+    // change the counter.
     let skips_counters = !has_switched && source.is_none() && seen.silent().next().is_some();
     let increase = 1 + if skips_counters { SKIPPED_COUNTERS } else { 0 };
     let above_all = seen
         .highest_counter(Some(target.name))
         .saturating_add(increase);
     // A resumed failover never goes below its stored counter, which can have skipped an epoch on
-    // purpose. Nor below the announced one, or the target would look as if it was never promoted.
+    // purpose. It also never goes below the counter that it has announced, or the target would look
+    // as if it had never been promoted.
     let announced = seen.databases().filter_map(Database::successor);
     let counter = announced
         .filter(|stamp| stamp.epoch.region == target.name)
@@ -124,6 +151,12 @@ fn activate(
     Ok(data.in_epoch(counter, target.name))
 }
 
+/// Refuses a failover that would lose commits needlessly, or could replace the real data.
+///
+/// These checks only run while the failover can still be cancelled. For example, nyc1 has removed
+/// sfo1 as its standby, and has accepted writes for another day. sfo1 still reports a complete
+/// copy, but promoting it would lose commits that nyc1 could still deliver. So the advice is to run
+/// `replicate` first.
 fn check_before_commit(
     seen: &Observation,
     target: &Database,
@@ -162,7 +195,11 @@ fn is_switching(target: &Database) -> bool {
 }
 
 /// Whether `fdbdr switch` has brought the last commit, and no region has accepted writes since.
-/// Otherwise, finishing the switch would lose commits while it reports no loss.
+///
+/// Only then may a resumed failover finish the switch, which promises that nothing is lost. For
+/// example, a switch to sfo1 is killed after the last commit has arrived. Somebody then unlocks
+/// nyc1 by hand, and clients write there. Finishing the switch would lose those commits while it
+/// reports no loss, so the failover has to continue as a promotion.
 fn has_switched(seen: &Observation, target: &Database) -> bool {
     is_switching(target)
         && matches!(target.replication, Replication::Switched(_))
@@ -171,6 +208,11 @@ fn has_switched(seen: &Observation, target: &Database) -> bool {
 }
 
 /// Returns the source, if a switch with it is possible.
+///
+/// A switch locks the source, and then waits for the last commit and for the reverse replication.
+/// If either cannot come, the switch hangs while both databases are locked. For example, if the
+/// link between nyc1 and sfo1 is cut, a switch would stop the writes in nyc1, and never unlock
+/// sfo1. So the failover becomes a promotion, which needs no link.
 fn switch_source<'a>(seen: &'a Observation, target: &Database) -> Option<&'a Database> {
     let source = source_of(seen, target)?;
     // `fdbdr switch` hangs on any lock but its own. A seal shows that a promotion has locked the
@@ -179,8 +221,6 @@ fn switch_source<'a>(seen: &'a Observation, target: &Database) -> Option<&'a Dat
         Some(_) => is_switching(target) && source.operation.is_none() && source.seal.is_none(),
         None => source.is_writer() && source.operation.is_none(),
     };
-    // A switch locks the source, and then waits for the last commit and for the reverse
-    // replication. If either cannot come, it hangs while both databases are locked.
     let is_possible = can_lock
         && target.replication == Replication::Complete
         && target.follows(source)
@@ -189,6 +229,13 @@ fn switch_source<'a>(seen: &'a Observation, target: &Database) -> Option<&'a Dat
     is_possible.then_some(source)
 }
 
+/// Plans a switch, which loses no commit and makes the source a standby of the target.
+///
+/// `fdbdr switch` knows only these two databases, and checks none of our keys. So the steps before
+/// it lock any third region that accepts writes, announce the epoch, and store the decision. For
+/// example, a switch from nyc1 to sfo1 is killed just after `fdbdr switch` has unlocked sfo1, which
+/// still has the epoch `1.nyc1`. The stored decision keeps the gate of sfo1 closed, and tells the
+/// next run to raise the epoch.
 fn switch(
     context: &mut Context<'_>,
     target: &Database,
@@ -229,6 +276,11 @@ fn switch(
 
 /// Finishes a switch without `fdbdr switch`, which cannot resume once it has ended the replication.
 /// Returns the new counter.
+///
+/// A reverse replication that starts after the target's first commit would miss that commit, and
+/// still look complete. A later failover to the old region would then lose data without a warning.
+/// For example, a switch has announced `2.sfo1`, and is killed before the reverse replication
+/// starts. sfo1 then begins `3.sfo1` instead, and nyc1 needs a new copy from `replicate`.
 fn finish_switch(context: &mut Context<'_>, target: &Database, data: Stamp, next: Stamp) -> u32 {
     context.plan.stakes.push(Stake::Switches(target.name, data));
     let counter = next.epoch.counter;
@@ -237,14 +289,17 @@ fn finish_switch(context: &mut Context<'_>, target: &Database, data: Stamp, next
         Some((source, Replication::Submitted)) => context.once(source, Action::AwaitReverse),
         _ => {}
     }
-    // A reverse replication that starts after the target's first commit would miss that commit, and
-    // still look complete. Its agents only run for the announced epoch, so skipping that counter
-    // keeps them from starting.
+    // The reverse replication has not started. Skipping the announced counter keeps it from
+    // starting late, because its agents only run for the announced epoch.
     counter.saturating_add(1)
 }
 
-/// Locks a region that accepts writes. It would otherwise stay a second writer, whose commits are
-/// lost.
+/// Locks another region if it accepts writes, and announces the next epoch there.
+///
+/// The region would otherwise stay a second writer, whose commits are lost. For example, only the
+/// link from nyc1 to sfo1 is cut, and a person promotes sfo1. Without the lock, nyc1 would accept
+/// writes until it learns of the new epoch. The announcement shows `--abort` which database to
+/// unlock.
 fn stop_writer(context: &mut Context<'_>, other: &Database, next: Stamp) {
     if let Some(stamp) = other.stamp.filter(|_| other.is_writer()) {
         context.plan.stakes.push(Stake::Stops(other.name, stamp));
@@ -253,6 +308,15 @@ fn stop_writer(context: &mut Context<'_>, other: &Database, next: Stamp) {
 }
 
 /// Plans a promotion, which ends the replication instead of reversing it. Returns the new counter.
+///
+/// A promotion can lose commits, so the order of its steps keeps that loss small: lock the source
+/// if it answers, wait for its last commits, store the decision, and end the replication. For
+/// example, sfo1 is three seconds behind nyc1, and both answer. Ending the replication at once
+/// would lose those seconds, and all that nyc1 accepts afterwards. With the lock and the wait, the
+/// last commits can still arrive.
+///
+/// What the steps cannot prevent becomes part of the plan, so that the person approves it: the
+/// possible loss, and each region that stays unlocked.
 fn promote(
     context: &mut Context<'_>,
     target: &Database,
@@ -319,7 +383,8 @@ fn promote(
     if !is_switching(target) && !has_committed(context) {
         context.plan.add(to, Action::Commit(operation));
     }
-    // Otherwise, the DR agents could write the old region's commits over those of the new epoch.
+    // If the replication kept running, the DR agents could overwrite the commits of the new epoch
+    // with commits of the old region.
     if target.replication.is_running() {
         context.plan.add(to, Action::EndReplication);
     }
@@ -338,12 +403,18 @@ fn has_committed(context: &Context<'_>) -> bool {
     })
 }
 
+/// Seals the locked source, and waits until the target has its last commits.
+///
+/// A locked source writes no heartbeats. So `Seal` writes one more after the lock, and a copy that
+/// has this heartbeat also has every commit. Without the seal, nothing could show that the copy is
+/// complete. An ordinary promotion waits only a short time, because no region accepts writes
+/// meanwhile. For example, if the link to nyc1 is cut, the seal never arrives in sfo1, and the
+/// promotion continues with the loss that the person has accepted. A drill must lose nothing, so it
+/// does not continue without the last commit.
 fn await_last_commits(context: &mut Context<'_>, target: &Database, method: Method) {
     let Some(source) = source_of(context.seen, target) else {
         return;
     };
-    // A locked source writes no heartbeats. Without a seal, nothing could show that the copy has
-    // the last commit.
     if source.seal.is_none() || !source.is_locked {
         context.plan.add(source.name, Action::Seal);
     }
@@ -353,8 +424,8 @@ fn await_last_commits(context: &mut Context<'_>, target: &Database, method: Meth
         return;
     }
     if method == Method::WithoutLoss && !is_switching(target) {
-        // Stating no loss is safe: every plan has this wait before `Commit`, until nothing is
-        // missing.
+        // The plan may state that nothing is lost, because every new plan has this wait before
+        // `Commit` until the copy has all commits.
         context.plan.loss = Loss::None;
         context
             .plan
@@ -364,6 +435,13 @@ fn await_last_commits(context: &mut Context<'_>, target: &Database, method: Meth
     }
 }
 
+/// Returns what the promotion can lose.
+///
+/// The run checks the loss against the person's limit before each step. But the promotion's own
+/// steps destroy what the loss is measured by, so two cases use the loss that `Commit` has stored.
+/// For example, a promotion of a copy with a gap is killed after it has ended the replication. The
+/// gap is no longer visible, and measuring again could show a few seconds although any number of
+/// commits can be missing.
 fn promotion_loss(context: &Context<'_>, target: &Database) -> Loss {
     let seen = context.seen;
     if let Some(doubt) = loss::doubt(seen, target) {

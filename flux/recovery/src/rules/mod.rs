@@ -1,4 +1,10 @@
-//! The rules of each command. A rule looks at what exists, so the next run finishes a killed one.
+//! The rules of each command. A rule plans from what it observes, so the next run finishes a run
+//! that was killed.
+//!
+//! `docs/operate/fencing.md` defines the terms. In the examples, nyc1 starts as the active region,
+//! with the epoch `1.nyc1`, and sfo1 and lon1 are its standbys. A *silent* region is one whose
+//! database does not answer. Start with `failover`. `context` has the checks that the commands
+//! share.
 
 mod abort;
 mod context;

@@ -8,6 +8,12 @@ use crate::refusal::{Advice, Reason, Refusal};
 use crate::request::Request;
 use crate::stamp::{Name, Stamp};
 
+/// Plans to replace the data of a region with a copy of the active database.
+///
+/// A copy starts by deleting the standby's data, so the plan first checks the source, waits for the
+/// link, and saves the old data. For example, nyc1 returns after sfo1 was promoted, but its DR
+/// agents cannot reach sfo1. Deleting first would leave nyc1 with neither its old data nor a copy.
+/// Instead, the command stops at the wait for the link, with nyc1 fenced and its data unchanged.
 pub(super) fn plan(context: &mut Context<'_>, standby: Option<Name>, rebuilds: bool) -> Outcome {
     let seen = context.seen;
     let (source, data) = serving_source(context)?;
@@ -60,16 +66,24 @@ pub(super) fn plan(context: &mut Context<'_>, standby: Option<Name>, rebuilds: b
     Ok(())
 }
 
-/// Returns the region with the newest data, which must be the active one. `replicate` deletes the
-/// standby's data, so a wrong source would replace good data with old data.
+/// Returns the region with the newest data, and refuses unless that region serves the data.
+///
+/// `replicate` and `destroy` delete the data of another region, so a wrong source would leave only
+/// old data. The role alone cannot name the source. For example, sfo1 was promoted to `2.sfo1`, and
+/// somebody has reverted the commit, so Git calls nyc1 active again. Copying from nyc1 would delete
+/// every commit since the promotion. The refusal advises a failover to sfo1, which corrects the
+/// roles.
 pub(super) fn serving_source<'a>(context: &Context<'a>) -> Result<(&'a Database, Stamp), Refusal> {
     let seen = context.seen;
-    let Some((leader, data)) = seen.leader().and_then(|it| Some((it, it.stamp?))) else {
+    let Some((leader, data)) = seen
+        .leader()
+        .and_then(|leader| Some((leader, leader.stamp?)))
+    else {
         return Err(no_data(seen));
     };
     let name = leader.name;
-    // The leader is only a copy while its original is silent, and the original can have later
-    // commits.
+    // If the region that has written this epoch is silent, the leader is only a copy, and the
+    // silent region can have later commits.
     if let Some(original) = seen.silent().find(|silent| *silent == data.epoch.region) {
         return Err(unreadable(original));
     }
@@ -96,11 +110,14 @@ pub(super) fn serving_source<'a>(context: &Context<'a>) -> Result<(&'a Database,
     Ok((leader, data))
 }
 
-/// Advises a restore only if all regions answer, because a silent one may have newer data.
+/// Refuses because no database that answers has data.
+///
+/// It advises a restore only if all regions answer. For example, if nyc1 was rebuilt and sfo1 is
+/// silent, sfo1 may have newer data than any backup, so the advice is to repair sfo1.
 fn no_data(seen: &Observation) -> Refusal {
     let active = seen
         .databases()
-        .max_by_key(|it| seen.role(it.name) == Some(Role::Active));
+        .max_by_key(|database| seen.role(database.name) == Some(Role::Active));
     match (seen.silent().next(), active) {
         (Some(silent), _) => unreadable(silent),
         (None, Some(active)) => Reason::NoCopy(active.name).run(Request::Restore(active.name)),
@@ -108,6 +125,11 @@ fn no_data(seen: &Observation) -> Refusal {
     }
 }
 
+/// Returns the region that becomes a standby, and so loses its data.
+///
+/// The person may leave the region out only if there is a single candidate. For example, with the
+/// source nyc1 and the regions sfo1 and lon1, the command asks for a name. It never accepts the
+/// source itself.
 fn choose(seen: &Observation, source: &Database, wanted: Option<Name>) -> Result<Name, Refusal> {
     let names = seen.regions.iter().map(|region| region.name);
     let others: Vec<Name> = names.filter(|name| *name != source.name).collect();
@@ -122,13 +144,16 @@ fn choose(seen: &Observation, source: &Database, wanted: Option<Name>) -> Result
     }
 }
 
+/// Refuses to delete a complete copy while the first copy into another standby is unfinished.
+///
+/// Standbys are copied one at a time, because losing the source meanwhile could otherwise leave no
+/// complete copy. For example, lon1 has half of its first copy, and a person rebuilds the copy in
+/// sfo1. If nyc1 failed now, neither standby could be promoted.
 fn check_can_delete(seen: &Observation, source: &Database, standby: &Database) -> Outcome {
     Context::check_stamped(standby)?;
     if !standby.is_intact() || standby.is_empty {
         return Ok(());
     }
-    // Standbys are copied one at a time. Otherwise, losing the source meanwhile would leave no
-    // intact copy.
     let is_copying = |other: &&Database| other.follows(source) && !other.is_intact();
     match seen.others(standby.name).find(is_copying) {
         Some(other) => Err(Reason::Unfinished(other.name).run(Request::replicate(other.name))),
@@ -136,8 +161,12 @@ fn check_can_delete(seen: &Observation, source: &Database, standby: &Database) -
     }
 }
 
-/// Raises the counter of data that gets its first standby. With the counter 0, the copy could not
-/// be preferred to the new database of a rebuilt source.
+/// Raises the counter of data that gets its first standby, and returns the data's stamp.
+///
+/// The counter 0 marks a new database, which yields to any data with a higher counter. A copy with
+/// the counter 0 could not be preferred to the new database of a rebuilt source. For example, the
+/// first `replicate` takes nyc1 from `0.nyc1` to `1.nyc1`. If nyc1 is rebuilt later, its empty
+/// database has the counter 0, and yields to the copy in sfo1.
 fn establish(context: &mut Context<'_>, source: &Database, data: Stamp) -> Result<Stamp, Refusal> {
     if data.is_established() {
         return Ok(data);

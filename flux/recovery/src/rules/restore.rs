@@ -1,4 +1,4 @@
-//! Replaces the data of a region with that of a backup.
+//! Replaces the data of a region with a backup.
 
 use super::context::{Context, Outcome, failover_to};
 use crate::database::{Database, Operation, RestoreState, Stage};
@@ -10,11 +10,23 @@ use crate::stamp::{Name, NextCounter, Stamp};
 
 /// How many counters a restore skips if a region does not answer.
 ///
-/// A rebuilt region has forgotten its earlier epochs, and the silent region can have a copy of one.
-/// With the same stamp, that copy would count as a copy of the restored data. The number is far
-/// below that of a promotion, which must still win.
+/// A rebuilt region has forgotten its earlier epochs, and the silent region can have a copy of one
+/// of them. With the same stamp, that copy would count as a copy of the restored data. For example,
+/// nyc1 is rebuilt while sfo1 is silent with a copy of `1.nyc1`. A restore in nyc1 then begins
+/// `11.nyc1`, and not `1.nyc1` again. A promotion skips far more counters, because it must still
+/// win against a restore.
 const SKIPPED_COUNTERS: u32 = 10;
 
+/// Plans to save the data of a region, and to replace it with a backup.
+///
+/// Restored data has old commits, but gets the highest epoch, so all other regions would yield to
+/// it. The data therefore only serves if the region was the active one, and no other region has
+/// taken over. Otherwise, `Park` keeps the data locked until a person promotes it. For example, a
+/// person restores yesterday's backup into sfo1 while nyc1 serves. Activating that data would fence
+/// nyc1, and take a day of commits out of service.
+///
+/// The restore runs in the region's backup agents, and can outlive the command. So each run
+/// continues from the stage that the database has stored.
 pub(super) fn plan(context: &mut Context<'_>, name: Name) -> Outcome {
     let seen = context.seen;
     let database = context.require(name)?;
@@ -56,11 +68,10 @@ pub(super) fn plan(context: &mut Context<'_>, name: Name) -> Outcome {
         }) => (Some(stage), was_writer, may_serve),
         _ => (None, database.is_writer(), is_active(seen, database)),
     };
-    // Restored data gets the highest epoch. Activating it in a standby, or after another region has
-    // taken over, would fence the region with the live data.
+    // `may_serve` was decided when the restore began, and another region can have taken over since.
     let serves = may_serve && !has_rival(seen, database);
-    // Otherwise, the pods would activate the data before `Park`, and two regions would accept
-    // writes.
+    // An earlier run has let the pods activate the data. Unless that is withdrawn, they would do so
+    // before `Park`, and two regions would accept writes.
     if !serves && database.is_delegated {
         context.plan.add(name, Action::Withdraw);
     }
@@ -106,7 +117,8 @@ pub(super) fn plan(context: &mut Context<'_>, name: Name) -> Outcome {
     let skipped = seen.silent().next().map_or(0, |_| SKIPPED_COUNTERS);
     let counter = seen.highest_counter(None).saturating_add(1 + skipped);
     if progress != RestoreState::Completed {
-        // Without this, a closed terminal would leave the region down after the restore has ended.
+        // The pods activate the data if the command is gone by then. Otherwise, a closed terminal
+        // would leave the region down after the restore has ended.
         if serves && !database.is_delegated {
             let next = NextCounter { counter, skipped };
             context.plan.add(name, Action::Delegate(next));
@@ -122,8 +134,11 @@ pub(super) fn plan(context: &mut Context<'_>, name: Name) -> Outcome {
     Ok(())
 }
 
-/// Whether role and epochs agree that a region is the active one. It may have been rebuilt. The
-/// role alone is not enough, because a reverted commit gives it to an outdated region.
+/// Whether role and epochs agree that a region is the active one, even if it was rebuilt.
+///
+/// The role alone is not enough, because a reverted commit gives it to an outdated region. For
+/// example, Git calls nyc1 active again, but sfo1 has the epoch `2.sfo1`. A backup that is restored
+/// into nyc1 must then not serve by itself, because it would fence the newest data.
 fn is_active(seen: &Observation, database: &Database) -> bool {
     let established = seen.stamps().filter(|stamp| stamp.is_established());
     let latest = established.map(|stamp| stamp.epoch).max();
@@ -134,6 +149,10 @@ fn is_active(seen: &Observation, database: &Database) -> bool {
 }
 
 /// Whether another region is active, is about to be, or has been since the restore began.
+///
+/// A restore can take long enough for somebody to promote a standby. For example, sfo1 is promoted
+/// while nyc1 restores a backup. Neither the end of that restore nor its abort may then unlock
+/// nyc1, or both regions would accept writes.
 pub(super) fn has_rival(seen: &Observation, database: &Database) -> bool {
     let has_begun = matches!(database.operation, Some(Operation::Restore { .. }));
     let is_later = |stamp: Stamp| has_begun && stamp.epoch.counter > database.ceiling;
