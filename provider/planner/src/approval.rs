@@ -24,7 +24,7 @@ pub struct Approval {
     deleted_later: BTreeSet<String>,
     /// The nodes that reboot or are deleted.
     stopped: BTreeSet<String>,
-    /// Those, and the nodes that are only drained.
+    /// The nodes in `stopped`, and the nodes that are only drained.
     drained: BTreeSet<String>,
     /// The spot and autoscaling pools that lose nodes.
     pools: BTreeSet<String>,
@@ -111,8 +111,8 @@ impl Approval {
         &self.pools
     }
 
-    /// Leaves the repairs that the plan has not shown to the next plan: those of machines that have
-    /// become unhealthy since, and those that the recovery of other machines has made possible.
+    /// Leaves the repairs that the plan has not shown to the next plan. Their machines have become
+    /// unhealthy since the plan, or the recovery of other machines has made the repairs possible.
     ///
     /// A repair deletes the machine. That is not approved, so it would stop the whole apply.
     pub fn defer_repairs(&self, observed: &mut Observation) {

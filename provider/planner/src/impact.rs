@@ -44,7 +44,9 @@ fn drains(before: &Observation, step: &Step, host: &Host) -> bool {
 /// Returns whether a step may delete the local volumes of a machine.
 ///
 /// A group that shrinks can lose any of its machines, so all of them count. Otherwise, a plan could
-/// accept a step that deletes a local volume.
+/// accept a step that deletes a local volume. For example, the maximum of a group drops from three
+/// nodes to two, and one node has a local volume. The plan cannot know which node goes, so it
+/// counts the volume as lost.
 fn may_wipe(spec: &Spec, before: &Observation, step: &Step, host: &Host) -> bool {
     match (step, host) {
         (
@@ -85,8 +87,13 @@ pub(crate) fn delete_local_data(spec: &Spec, observed: &mut Observation, step: &
     loses_data
 }
 
-/// Returns the volumes that have no node after all steps. A group that can grow counts as a node,
-/// because the autoscaler launches one for a pending pod.
+/// Returns the volumes that have no node after all steps.
+///
+/// The plan refuses to strand a volume, unless the user accepts its loss. A local volume is deleted
+/// with its machine. Any other volume keeps its data, but its pod stays pending. For example, a
+/// pool shrinks from three workers to two, and loses its only worker in the zone of a database's
+/// volume. A group that can grow counts as a node, because the autoscaler launches one for a
+/// pending pod.
 pub(crate) fn stranded_volumes<'a>(spec: &Spec, result: &'a Observation) -> Vec<&'a Volume> {
     let mut places: BTreeSet<(PoolName, &String)> = result
         .machines
@@ -122,8 +129,10 @@ pub(crate) fn blocking_budgets(before: &Observation, step: &Step) -> BTreeSet<St
 
 /// Returns whether a step evicts running pods, and so can be blocked by a workload.
 ///
-/// Creating the replacement of a control-plane node counts too. If the drain of the old machine
-/// were blocked afterwards, etcd would be left with an even number of members.
+/// Missing nodes are added before such a step, because the workload may be waiting for them.
+/// Creating the replacement of a control-plane node counts too. For example, the replacement joins
+/// three members as the fourth, and a budget then blocks the drain of the old machine. etcd would
+/// be left with four members, which tolerate no more failures than three.
 pub(crate) fn needs_evictions(before: &Observation, step: &Step) -> bool {
     let is_ready = |id| before.machine(id).is_some_and(|machine| machine.is_ready);
     match step {
@@ -149,8 +158,12 @@ fn waits_as_irreversible(before: &Observation, step: &Step, is_irreversible: boo
     is_irreversible && (before.rotates_cas || !matches!(step, Step::Create { .. }))
 }
 
-/// Returns whether a step has to wait while a budget blocks it or a later one. Otherwise, an apply
-/// that is known to fail would first destroy something, or pass its point of no return.
+/// Returns whether a step has to wait while a budget blocks this step or a later one.
+///
+/// Otherwise, an apply that is known to fail would first destroy something, or pass its point of no
+/// return. For example, a budget allows no eviction from general-2, and the plan upgrades Talos on
+/// all nodes. Without the wait, the apply would upgrade the control plane, which cannot be undone,
+/// and then fail at general-2. With the wait, the user can still go back.
 pub(crate) fn awaits_budgets(before: &Observation, step: &Step, is_irreversible: bool) -> bool {
     // Once a machine has the new CAs, the rotation has to be completed. While the API servers use
     // different CAs, no pod can verify all of them, so waiting would prolong that outage.
@@ -183,6 +196,10 @@ pub(crate) fn awaits_budgets(before: &Observation, step: &Step, is_irreversible:
 }
 
 /// Returns whether an action on a machine has to wait for the user's health checks.
+///
+/// A node can be ready long before a storage system has rebuilt its replicas. For example,
+/// general-0 is back from its reboot, but Longhorn is still copying a volume to it from general-1.
+/// Rebooting general-1 now could take the only complete replica down.
 pub(crate) fn awaits_health_checks(
     before: &Observation,
     action: Action,
@@ -204,13 +221,16 @@ pub(crate) fn replacement_awaits_health_checks(before: &Observation, replaced: &
     replaced.is_control_plane() && is_in_service(before, replaced)
 }
 
-/// Only nodes in service wait for health checks. A check may itself be waiting for a node that is
-/// down or drained, and the repair of a member of etcd adds redundancy.
+/// Returns whether a machine is in service. Only such machines wait for health checks.
+///
+/// A check may itself be waiting for a node that is down or drained, and the repair of a member of
+/// etcd adds redundancy. For example, a storage system reports a degraded volume because general-2
+/// is dead. If the replacement of general-2 waited for that check, it would never begin.
 fn is_in_service(before: &Observation, machine: &Machine) -> bool {
     let serves = if machine.is_control_plane() {
         machine.serves() && machine.is_healthy_voter()
     } else {
-        // Without the API, no worker looks ready.
+        // Without the Kubernetes API, no worker looks ready, so each worker that responds counts.
         machine.serves() || (machine.responds() && !before.api_responds)
     };
     serves && before.phase == Phase::Running
@@ -218,13 +238,16 @@ fn is_in_service(before: &Observation, machine: &Machine) -> bool {
 
 /// Returns whether a step has to wait until the workloads can be read.
 ///
-/// Unknown workloads look like none. So the step could delete a local volume, or pass a point of no
-/// return before a blocked drain.
+/// If the workloads cannot be read, the observation has no volumes and no budgets. So the step
+/// could delete a local volume, or pass a point of no return before a blocked drain. For example,
+/// the request for the volumes fails while a pool gets a new machine type. The plan sees nothing to
+/// refuse, and would delete the worker that has a database's only disk.
 pub(crate) fn needs_workloads(before: &Observation, step: &Step, is_irreversible: bool) -> bool {
     let leads_to_deletion = match step {
-        // A drain waits for the API. If only the observation has missed the API, the removal would
-        // continue without anybody having seen the volumes. A stranded learner has the exception
-        // of a broken member, because it may be the replacement that brings the API back.
+        // A drain waits for the API. If the API was only down during the observation, the removal
+        // would continue although nobody has seen the volumes. A broken member of etcd is not
+        // drained while the API is down, and so does not wait. That includes a stranded learner,
+        // because it may be the replacement that brings the API back.
         Step::Nodes {
             action, targets, ..
         } if action.wipes() => targets

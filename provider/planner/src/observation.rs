@@ -15,7 +15,7 @@ use crate::workloads::Workloads;
 pub struct Observation {
     /// Whether the cluster has been in service.
     pub phase: Phase,
-    /// All machines except those of groups.
+    /// All machines that belong to no group.
     pub machines: Vec<Machine>,
     /// The groups of spot and autoscaling pools.
     pub groups: Vec<Group>,

@@ -138,7 +138,9 @@ impl<'a> View<'a> {
         }
     }
 
-    /// On a listed machine that has been in service, that could erase data which no plan has named.
+    /// Returns whether a step may delete a machine's etcd data. Talos cannot do that on a cloud
+    /// that rebuilds machines. On a listed machine that has been in service, it could erase data
+    /// which no plan has named.
     fn can_delete_etcd_data(&self) -> bool {
         let is_in_service = self.observed.phase == Phase::Running;
         !(self.spec.rebuilds_machines || (self.spec.lists_machines && is_in_service))
@@ -153,6 +155,9 @@ impl<'a> View<'a> {
     ///
     /// If more are unhealthy, all of them stay. The cause is then probably outside the machines,
     /// such as the network, and replacing them would delete their disks and repair nothing.
+    ///
+    /// For example, a network fault makes all three workers of a pool unhealthy. New machines in
+    /// the same network would be unhealthy too, and the disks of the old machines would be gone.
     fn choose_repairs(&mut self) {
         let mut pools: BTreeMap<&PoolName, Vec<&Machine>> = BTreeMap::new();
         // A stopped machine is started instead, which keeps its disks.

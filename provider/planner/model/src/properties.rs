@@ -184,8 +184,8 @@ pub(crate) fn check_capacity(
     Ok(())
 }
 
-/// Returns whether something holds for the config of each running API server and that of each ready
-/// node.
+/// Returns whether something holds for each pair of a running API server's config and a ready
+/// node's config.
 fn holds_for_pairs(world: &World, holds: impl Fn(&Machine, &Machine) -> bool) -> bool {
     let nodes = || {
         world

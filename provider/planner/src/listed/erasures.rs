@@ -29,10 +29,13 @@ pub enum VolumeDisks {
 }
 
 impl Erasures {
-    /// Compares the names of the configured nodes with the inventory.
+    /// Returns the installations and resets that follow from comparing the names of the configured
+    /// nodes with the inventory.
     ///
-    /// Nothing else has a say. So no address, no unknown value and no state of a machine can cause
-    /// a reset, or an installation on a machine that has been in the cluster.
+    /// Only the names decide. So no address, no unknown value and no state of a machine can cause a
+    /// reset, or an installation on a machine that has been in the cluster. For example, DHCP gives
+    /// general-0 a new address, and the user updates its block. If a new address meant a new
+    /// machine, the apply would reset a working node.
     pub fn of(configured: &BTreeSet<String>, inventory: &[InventoryEntry]) -> Self {
         let mut erasures = Self {
             installs: configured.clone(),
@@ -49,6 +52,11 @@ impl Erasures {
     }
 
     /// Returns whether a new volume of a node may write to a disk.
+    ///
+    /// The apply may only write to the disks that the plan has shown, unless the plan has said that
+    /// it could not look. For example, somebody attaches a disk between the plan and the apply, and
+    /// the volume's selector matches it. The user has never seen that disk in a plan, so it is not
+    /// allowed.
     pub fn allows_volume_on(&self, node: &str, disk: &HardDisk) -> bool {
         match self.volumes.get(node) {
             Some(VolumeDisks::Named(names)) => names.contains(disk.name()),
@@ -59,7 +67,13 @@ impl Erasures {
 }
 
 impl InventoryEntry {
-    /// Decides by the answer that the address has given just now.
+    /// Decides whether a machine that leaves is reset, by the answer that its address has given
+    /// just now.
+    ///
+    /// A reset goes to an address, and erases whichever machine of the cluster has that address. So
+    /// the machine must respond with this entry's UUID, and the plan must have named the reset. For
+    /// example, the user removes general-2, but DHCP has swapped its address with the address of
+    /// general-0. Without the check, the apply could erase general-0.
     pub fn check_reset(
         &self,
         answer: &Answer,

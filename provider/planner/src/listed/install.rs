@@ -135,6 +135,12 @@ impl fmt::Display for DiskSelector {
 
 /// Checks a machine against the configuration and the cluster's inventory. Returns the disk that
 /// Talos will erase, or `None` if it is installed already.
+///
+/// Besides the right machine and the right disk, an installation needs a machine without harmful
+/// remains of an earlier one. With old data of etcd, a control-plane node would start as the
+/// earlier member, and never join. Talos also finds its system volumes by their labels, on any
+/// disk. For example, a machine once ran Talos from a second disk, which still has the volume
+/// `EPHEMERAL`. The new installation would write to that volume, and a reset would erase it.
 pub fn check_install<'m>(
     request: &InstallRequest,
     machine: &'m WaitingMachine,
@@ -145,8 +151,6 @@ pub fn check_install<'m>(
     if request.is_control_plane && machine.may_have_etcd_data {
         return Err(InstallRefusal::OldEtcdData);
     }
-    // Talos finds its volumes by their labels, on any disk. It would write to those of an earlier
-    // installation, and a reset would erase them.
     let is_other = |disk: &&HardDisk| !disk.is_system_disk && erased != Some(*disk);
     let mut others = machine.disks.iter().filter(is_other);
     match others.find(|disk| disk.has_system_volumes) {
@@ -155,6 +159,13 @@ pub fn check_install<'m>(
     }
 }
 
+/// Returns the disk that the installation erases, or `None` if Talos is installed already.
+///
+/// The selector must match exactly one disk, and a disk with data needs the user's consent. Devices
+/// can change places at each boot, so a path only selects a disk that has neither a serial number
+/// nor a WWID. For example, the user allows erasing `/dev/sda`, and the machine has a second disk
+/// of the same size, whose data must stay. After the next boot, the second disk can be `/dev/sda`,
+/// and Talos would overwrite it.
 fn select_disk<'m>(
     request: &InstallRequest,
     machine: &'m WaitingMachine,
@@ -175,7 +186,7 @@ fn select_disk<'m>(
     let matches: Vec<&HardDisk> = machine
         .disks
         .iter()
-        .filter(|it| selector.matches(it))
+        .filter(|disk| selector.matches(disk))
         .collect();
     let [disk] = matches[..] else {
         return Err(InstallRefusal::Matches(matches.len()));
@@ -190,7 +201,8 @@ fn select_disk<'m>(
         Some(installed) => Err(InstallRefusal::InstalledElsewhere(installed.path.clone())),
         None if !disk.has_data => Ok(Some(disk)),
         None if !erases_data => Err(InstallRefusal::HasData(path)),
-        // Otherwise, the consent would hold for any disk that comes up at this path and address.
+        // Without a UUID, or with a second disk of the same size, the consent to erase would hold
+        // for any disk that comes up at this path and address.
         None if is_by_path && (request.uuid.is_none() || has_twin(&machine.disks, disk)) => {
             Err(InstallRefusal::Unidentified(path))
         }
@@ -206,6 +218,13 @@ pub(super) fn has_twin(disks: &[HardDisk], disk: &HardDisk) -> bool {
     })
 }
 
+/// Refuses a machine that is not the one which the configuration and the inventory expect for this
+/// node.
+///
+/// An address only says where to look. For example, an apply is killed after it has recorded
+/// general-0, and DHCP then gives that address to another machine in maintenance mode. Without the
+/// check, the next apply could erase a disk of that other machine, and give it the cluster's
+/// secrets.
 fn check_identity(
     request: &InstallRequest,
     uuid: &str,

@@ -30,15 +30,17 @@ pub struct Reassignment {
 
 /// Finds the entries whose block has another name or UUID.
 ///
-/// A new name takes over an entry that would otherwise be reset: the one with its UUID, or else the
-/// one at its address. So a reassignment can only prevent an erasure.
+/// A new name takes over an entry that would otherwise be reset: the entry with the block's UUID,
+/// or else the entry at the block's address. So a reassignment can only prevent an erasure. For
+/// example, the user renames the pool `general` to `apps`. By the names alone, general-0 has left
+/// and apps-0 is new, so the apply would reset a machine that the user wants to keep.
 pub fn reassignments(blocks: &[Place], entries: &[(InventoryEntry, Place)]) -> Vec<Reassignment> {
     let mut free: Vec<_> = entries
         .iter()
-        .filter(|(entry, _)| blocks.iter().all(|it| it.node != entry.node))
+        .filter(|(entry, _)| blocks.iter().all(|block| block.node != entry.node))
         .collect();
     let mut result = Vec::new();
-    // Those with a UUID first, so that no address takes their entry.
+    // Blocks with a UUID choose first, so that no other block takes their entry by its address.
     let mut blocks: Vec<&Place> = blocks.iter().collect();
     blocks.sort_by_key(|block| block.uuid.is_none());
     for block in blocks {
@@ -59,7 +61,8 @@ pub fn reassignments(blocks: &[Place], entries: &[(InventoryEntry, Place)]) -> V
         let Some((entry, _)) = found.filter(|(entry, _)| entry.stage == Stage::Known) else {
             continue;
         };
-        // The UUID of another entry is a mistake, and not a new mainboard.
+        // A new UUID means that the hardware has changed, for example the mainboard. But a UUID
+        // that another entry has is a mistake in the block, and is not taken over.
         let uuid = block.uuid.as_ref().filter(|_| with_uuid.is_none());
         if uuid.is_some() || entry.node != block.node {
             result.push(Reassignment {

@@ -62,7 +62,11 @@ impl HardDisk {
             .unwrap_or(&self.path)
     }
 
-    /// Returns whether one of the names stands for this disk, and can stand for no other.
+    /// Returns whether one of the names stands for this disk, and can stand for no other disk.
+    ///
+    /// The names are the user's consent to lose data, which must not extend to a second disk. For
+    /// example, two disks of the same size have neither a serial number nor a WWID. They can swap
+    /// their paths at the next boot, so `/dev/sdb` names neither of them.
     fn is_among(&self, names: &BTreeSet<String>, disks: &[HardDisk]) -> bool {
         let has = |disk: &HardDisk, name: &String| {
             disk.serial.as_ref() == Some(name) || disk.wwid.as_ref() == Some(name)
@@ -70,13 +74,18 @@ impl HardDisk {
         if self.serial.is_none() && self.wwid.is_none() {
             return names.contains(&self.path) && !has_twin(disks, self);
         }
-        let is_unique = |name: &String| disks.iter().filter(|it| has(it, name)).count() == 1;
+        let is_unique = |name: &String| disks.iter().filter(|disk| has(disk, name)).count() == 1;
         names.iter().any(|name| has(self, name) && is_unique(name))
     }
 }
 
-/// Returns the writes that new volumes can cause, apart from those to the system disk's free space.
-/// `given_up` names the disks whose data the user has given up.
+/// Returns the writes that new volumes can cause, apart from writes to the system disk's free
+/// space.
+///
+/// Talos can take any disk that matches, and takes a disk with an MBR table for empty. For example,
+/// the selector `!disk.rotational` matches an empty SSD, and another SSD with data in MBR
+/// partitions. Talos could overwrite the second one, so the volume is refused unless `given_up`
+/// names that disk, which means that the user has given up its data.
 ///
 /// # Errors
 ///
@@ -88,7 +97,8 @@ pub fn check_volumes<'m>(
 ) -> Result<Vec<VolumeWrite<'m>>, Vec<VolumeWrite<'m>>> {
     let mut writes = Vec::new();
     for request in requests {
-        // Talos first looks for the label, on all disks.
+        // Talos first looks on all disks for a partition with the volume's label. If one exists,
+        // the volume needs no new partition.
         let exists = disks.iter().any(|disk| disk.labels.contains(&request.name));
         if exists && request.usage == Usage::Partition {
             continue;
@@ -107,7 +117,9 @@ pub fn check_volumes<'m>(
         }));
     }
     let mut refused = writes.clone();
-    refused.retain(|it| it.effect == Effect::Overwrites && !it.disk.is_among(given_up, disks));
+    refused.retain(|write| {
+        write.effect == Effect::Overwrites && !write.disk.is_among(given_up, disks)
+    });
     if refused.is_empty() {
         Ok(writes)
     } else {
@@ -115,7 +127,11 @@ pub fn check_volumes<'m>(
     }
 }
 
-/// `CheckDiskForProvisioning` of Talos, which takes a disk without a signature for empty.
+/// Returns what Talos would do to a disk that matches, or `None` if it would pass the disk over or
+/// the disk is the system disk.
+///
+/// This follows `CheckDiskForProvisioning` of Talos, which takes a disk without a signature for
+/// empty.
 fn effect(usage: Usage, disk: &HardDisk) -> Option<Effect> {
     match (usage, disk.signature) {
         _ if disk.is_system_disk => None,

@@ -7,9 +7,14 @@ use crate::observation::{ConfigChange, Etcd, Machine, Power, Task};
 use crate::step::{Action, Step};
 use crate::view::View;
 
+/// Deletes the machines that do not fit the spec, and creates the missing ones.
+///
+/// The cluster has no workloads yet, so its machines are discarded without a drain, and without
+/// leaving etcd. If a control-plane machine has to go after the bootstrap, all machines go, because
+/// the other members could be left without a quorum for good. For example, a creation is killed
+/// after three members have joined, and the user lowers their `count` to 1. Discarding only two
+/// machines would leave one member of three.
 pub(super) fn create_machines(view: &View<'_>, may_have_etcd: bool) -> Rule {
-    // If a control-plane machine has to go after the bootstrap, all machines go. A discarded member
-    // does not leave etcd, so the others could be left without a quorum for good.
     if may_have_etcd && view.going().any(|(machine, _)| machine.is_control_plane()) {
         view.together(Action::Discard, view.all())?;
     }
@@ -30,8 +35,8 @@ pub(super) fn create_machines(view: &View<'_>, may_have_etcd: bool) -> Rule {
 pub(super) fn start_cluster(view: &View<'_>, restores: bool) -> Rule {
     let (control_plane, workers): (Vec<_>, Vec<_>) =
         view.all().partition(|machine| machine.is_control_plane());
-    // Before the bootstrap, because Talos creates the objects of inline manifests only once, and
-    // would not update those of an outdated config.
+    // The control plane gets its config before the bootstrap. Talos creates the objects of inline
+    // manifests only once, and would not update objects that came from an outdated config.
     configure(view, &control_plane)?;
     view.once(Task::Bootstrap)?;
     // A lost member or a stranded learner keeps other nodes from joining etcd, so their
@@ -47,8 +52,8 @@ pub(super) fn start_cluster(view: &View<'_>, restores: bool) -> Rule {
     // Workers get the certificates of their Talos API from the control plane. Before it runs, they
     // would not respond.
     configure(view, &workers)?;
-    // Before the verification, because the old cluster's Node objects can hold the pod CIDR blocks
-    // that the new nodes need to become ready.
+    // The restored objects are adapted before the verification, because the old cluster's Node
+    // objects can hold the pod CIDR blocks that the new nodes need to become ready.
     if restores {
         view.once(Task::AdaptRestoredObjects)?;
     }

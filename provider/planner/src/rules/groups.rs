@@ -21,10 +21,13 @@ pub(super) fn apply(view: &View<'_>) -> Rule {
     apply_if(view, |_, _| true)
 }
 
-/// Applies the pools that get more nodes.
+/// Applies the pools that get more nodes, so that they need not wait for a drain.
+///
+/// Groups launch the specified kubelet, and Kubernetes does not support a kubelet that is newer
+/// than an API server. So the rule passes until the API servers are upgraded. For example, one
+/// apply raises a pool's minimum, and upgrades Kubernetes from 1.35 to 1.36. The pool only grows
+/// once all API servers run 1.36.
 pub(super) fn grow(view: &View<'_>) -> Rule {
-    // Groups launch the specified kubelet. It must not be newer than an API server, which
-    // Kubernetes does not support.
     if view
         .oldest_api_server()
         .is_some_and(|(_, oldest)| *oldest < view.spec.kubernetes)
@@ -68,7 +71,8 @@ fn apply_if(view: &View<'_>, condition: impl Fn(&str, &GroupPool) -> bool) -> Ru
 /// over, within the limits.
 ///
 /// If the groups started at their minimum, the pods of the nodes that they replace would have no
-/// room.
+/// room. For example, the autoscaler has grown a pool to ten nodes, and the user renames it. With a
+/// minimum of one, the new pool would get one node for the pods of ten.
 fn sizes(view: &View<'_>, name: &str, pool: &GroupPool) -> BTreeMap<String, u32> {
     let own = view
         .observed
@@ -103,8 +107,10 @@ fn sizes(view: &View<'_>, name: &str, pool: &GroupPool) -> BTreeMap<String, u32>
         .collect()
 }
 
-/// Returns how many nodes a pool takes over: its own named nodes, and those of the pools that it
-/// may be a new name for. Too many do no harm, because the autoscaler removes them.
+/// Returns how many nodes a pool takes over.
+///
+/// These are the pool's own named nodes, and the nodes of each pool that may have been renamed to
+/// it. A number that is too high does no harm, because the autoscaler removes spare nodes.
 fn inherited(view: &View<'_>, name: &str) -> u32 {
     let applied = &view.observed.applied_pools;
     let is_predecessor = |pool: &str| {
@@ -134,6 +140,12 @@ fn inherited(view: &View<'_>, name: &str) -> u32 {
         .sum()
 }
 
+/// Replaces the outdated nodes of a pool's groups, and deletes their surplus and detached machines.
+///
+/// The nodes of a group are never updated in place. A roll detaches an old machine, waits for its
+/// replacement, and only then drains it, so the pool keeps its capacity. A detached machine counts
+/// as a difference of its own. For example, an apply is killed after it has detached the last old
+/// machine. The group then looks current, and the old machine would otherwise run forever.
 pub(super) fn roll(view: &View<'_>) -> Rule {
     let trust = view.rotation.trust_of_workers();
     for (name, pool) in &view.spec.group_pools {
@@ -154,6 +166,11 @@ pub(super) fn roll(view: &View<'_>) -> Rule {
     Continue(())
 }
 
+/// Drains and deletes the groups that the spec no longer has, one pool at a time.
+///
+/// If a whole pool goes, the rule first waits for the named workers of the other pools. Otherwise,
+/// its pods could be evicted with nowhere to run. For example, the user replaces a spot pool with a
+/// pool of three named workers. The spot nodes stay until all three take pods.
 pub(super) fn remove(view: &View<'_>) -> Rule {
     let surplus = || {
         view.observed
@@ -168,7 +185,6 @@ pub(super) fn remove(view: &View<'_>) -> Rule {
     let Some(pool) = pools.first().copied() else {
         return Continue(());
     };
-    // The whole pool goes. Without the wait, its pods could be evicted with nowhere to run.
     if !view.spec.group_pools.contains_key(pool) {
         view.wait_for_capacity(&PoolName::Workers(pool.clone()))?;
     }

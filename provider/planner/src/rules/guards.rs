@@ -82,10 +82,11 @@ impl<'a> View<'a> {
         )
     }
 
-    /// Waits until machines that are down are healthy. Refuses if only unhealthy ones are left.
+    /// Waits until machines that are down are healthy. Refuses if only unhealthy machines are left.
     ///
-    /// The others come first, because they may be all that the caller needs. An unhealthy machine
-    /// that is stopped is not given up, because starting it may repair it.
+    /// A machine counts as unhealthy after ten minutes down, so the apply does not wait for it. The
+    /// other machines come first, because they may be all that the caller needs. An unhealthy
+    /// machine that is stopped is not given up, because starting it may repair it.
     pub(super) fn wait_for(&self, machines: impl IntoIterator<Item = &'a Machine>) -> Rule {
         let (unhealthy, others): (Vec<_>, Vec<_>) = machines
             .into_iter()
@@ -95,7 +96,7 @@ impl<'a> View<'a> {
         refuse_unhealthy(unhealthy)
     }
 
-    /// Waits for those of these machines that are down. Refuses if only cordoned ones are left.
+    /// Waits for the given machines that are down. Refuses if only cordoned machines are left.
     ///
     /// No step lifts someone else's cordon, so waiting for such a node would never end.
     pub(super) fn wait_until_schedulable(
@@ -115,19 +116,26 @@ impl<'a> View<'a> {
         )))
     }
 
-    /// Runs an action for those of these machines that are in the first pool, as fast as is safe.
+    /// Runs an action for the given machines of one pool, as fast as is safe. Later steps handle
+    /// the machines of the other pools.
     ///
     /// Machines that are down go first: the action takes no capacity from them, and may repair
-    /// them. If healthy machines went first, both would be down at once.
+    /// them. If healthy machines went first, both would be down at once. A control-plane machine
+    /// then goes down only if etcd keeps its quorum, and a worker only if its pool has capacity to
+    /// spare.
+    ///
+    /// For example, a pool of three workers with `max_unavailable = 1` gets a new Talos version
+    /// while general-2 is not ready. Rebooting general-0 would leave one worker for the pods of
+    /// three. So general-2 is upgraded first, and general-0 waits until general-2 takes pods again.
     pub(super) fn roll(
         &self,
         action: Action,
         machines: impl IntoIterator<Item = &'a Machine>,
     ) -> Rule {
         let mut machines: Vec<&Machine> = machines.into_iter().collect();
-        // Only a deletion works without the Talos API. Waiting for it would keep a dead machine
-        // from ever being deleted.
-        // But a listed machine that does not respond is not gone, and still has the cluster's keys.
+        // Only a deletion works without the Talos API. Waiting for that API would keep a dead
+        // machine from ever being deleted. A listed machine must respond for its deletion too,
+        // because it would otherwise keep the cluster's keys on its disk.
         let mut needed = machines.clone();
         needed.retain(|machine| !action.deletes() || self.needs_reset(machine));
         self.contact(&needed)?;
@@ -142,14 +150,14 @@ impl<'a> View<'a> {
         let Some(&first) = machines.first() else {
             return Continue(());
         };
-        // One pool at a time, because the limits below are those of a single pool.
+        // A step handles one pool, because the limits below apply to a single pool.
         machines.retain(|machine| machine.node.pool == first.node.pool);
         // One node at a time, so that a bad change stops at the first node that it breaks.
         if !action.drains() && !action.deletes() {
             return self.step(action, machines, 1);
         }
-        // Never two at once, and each after a new observation: of three members, two that are down
-        // cost etcd its quorum.
+        // Control-plane machines go down one at a time, each after a new observation. If two of
+        // three members were down, etcd would lose its quorum.
         if first.is_control_plane() {
             self.keep_quorum(action, first)?;
             return self.step(action, [first], 1);
@@ -229,7 +237,9 @@ impl<'a> View<'a> {
     /// Waits until no pool has too few workers, before a whole pool goes.
     ///
     /// Any pool may be meant to take the evicted pods, which would otherwise stay pending. A pool
-    /// that may be the successor of the one that goes needs all its workers.
+    /// that may be the successor of the pool that goes needs all its workers. For example, the user
+    /// renames the pool `general` to `apps`, and one of the three new workers does not become
+    /// ready. The workers of `general` then stay, and keep running their pods.
     pub(super) fn wait_for_capacity(&self, going: &PoolName) -> Rule {
         let is_applied = |name: &PoolName| self.observed.applied_pools.contains(&name.to_string());
         let short = self.worker_pools().map(|(name, _)| name).filter(|name| {
@@ -248,7 +258,9 @@ impl<'a> View<'a> {
     /// Lets a control-plane machine go down only if etcd keeps its quorum without it.
     ///
     /// Without a quorum, the Kubernetes API stops. After a deletion, only a restore would bring it
-    /// back.
+    /// back. For example, control-plane-1 of three members is down, and a patch needs a reboot of
+    /// control-plane-0. That would leave one member of three, so the rule waits for
+    /// control-plane-1. With only two members, no wait helps, and the reboot is refused.
     fn keep_quorum(&self, action: Action, machine: &Machine) -> Rule {
         let voters = self.observed.voters() - usize::from(action.deletes() && machine.is_voter());
         // A single member could otherwise never reboot. The plan announces that outage.
@@ -280,6 +292,11 @@ impl<'a> View<'a> {
     }
 
     /// Creates a machine for each of these nodes.
+    ///
+    /// During an upgrade of Kubernetes, new machines start with the version of the oldest API
+    /// server. Kubernetes does not support a kubelet that is newer than an API server. For example,
+    /// a worker that is added during an upgrade from 1.35 to 1.36 starts with 1.35 while any API
+    /// server still runs 1.35, and is upgraded with the other kubelets.
     pub(super) fn create(&self, names: impl IntoIterator<Item = NodeName>) -> Rule {
         let names: Vec<NodeName> = names.into_iter().collect();
         let mut nodes = Vec::new();
@@ -299,8 +316,9 @@ impl<'a> View<'a> {
                     node: node.clone(),
                     zone: (*zone).clone(),
                     replaces: replaced.map(|machine| machine.id.clone()),
-                    awaits_health_checks: replaced
-                        .is_some_and(|it| replacement_awaits_health_checks(self.observed, it)),
+                    awaits_health_checks: replaced.is_some_and(|machine| {
+                        replacement_awaits_health_checks(self.observed, machine)
+                    }),
                     trust: self.rotation.trust_of_new(node),
                 });
             }
@@ -308,8 +326,6 @@ impl<'a> View<'a> {
         if nodes.is_empty() {
             return Continue(());
         }
-        // During an upgrade, new nodes start with the version of the oldest API server. Otherwise,
-        // their kubelet would be newer than it, which Kubernetes does not support.
         let specified = &self.spec.kubernetes;
         let kubernetes = self
             .oldest_api_server()

@@ -1,5 +1,8 @@
 //! The order of all changes. A rule looks at the cluster and either chooses the next step or
-//! passes. So each rule can rely on those above it having nothing left to do.
+//! passes. So each rule can rely on the rules above it having nothing left to do.
+//!
+//! This file explains the order. Each rule explains what it protects, and `guards` has the limits
+//! that all rules share. A machine *stays* or *goes*, as `view` has decided.
 
 mod control_plane;
 mod creation;
@@ -36,7 +39,8 @@ fn create(view: &View<'_>, restores: bool, may_have_etcd: bool) -> Rule {
     listed::refuse_discards(view, may_have_etcd)?;
     creation::create_machines(view, may_have_etcd)?;
     creation::start_cluster(view, restores)?;
-    // A listed machine can have booted another image. Talos upgrades only once etcd runs.
+    // A listed machine can have booted another image than the specified one. Its upgrade follows
+    // the start of the cluster, because Talos upgrades only once etcd runs.
     if view.spec.lists_machines {
         versions::upgrade_talos(view)?;
     }

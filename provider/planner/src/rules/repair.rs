@@ -17,6 +17,13 @@ pub(super) fn start(view: &View<'_>) -> Rule {
     )
 }
 
+/// Waits until Talos has reverted the network settings that an interrupted apply was trying.
+///
+/// New network settings first run in Talos' mode `try`, and only become permanent once a new
+/// connection has reached the node. A node in that trial seems to have the settings already, so the
+/// next change of its config would keep them without that test. For example, an apply is killed
+/// while it tries a firewall rule that blocks new connections to the Talos API. Making the rule
+/// permanent would lock the provider out of the node.
 pub(super) fn await_reverts(view: &View<'_>) -> Rule {
     if view.all().any(|machine| machine.has_unconfirmed_config) {
         view.once(Task::AwaitReverts)
@@ -27,9 +34,14 @@ pub(super) fn await_reverts(view: &View<'_>) -> Rule {
 
 /// Gives broken control-plane nodes the specified config, which may be what etcd or the API needs
 /// to come back.
+///
+/// The other changes wait for etcd's quorum, and that wait would time out if a bad config is what
+/// keeps etcd down. For example, a patch with a wrong argument for etcd has stopped the only
+/// member, and the user has removed the patch again. Without this rule, the corrected config would
+/// never reach the node.
 pub(super) fn repair_control_plane(view: &View<'_>) -> Rule {
-    // Only nodes that were never seen healthy with their config. For the others, the config is not
-    // the cause, and a change would add a risk during an outage.
+    // The rule only covers nodes that were never seen healthy with their config. On other nodes,
+    // the config is not the cause, and a change would add a risk during an outage.
     let is_broken = |machine: &&Machine| {
         let is_down = !machine.is_healthy_voter() || !view.observed.api_responds;
         machine.is_control_plane()
@@ -54,8 +66,10 @@ pub(super) fn repair_control_plane(view: &View<'_>) -> Rule {
 
 /// Waits until etcd has a quorum.
 ///
-/// Machines that go count only if those that stay are too few. Otherwise, the apply would wait for
-/// a broken machine that the user is trying to replace.
+/// Without a quorum, drains and changes of members would hang. Machines that go count only if the
+/// machines that stay are too few. Otherwise, the apply would wait for a broken machine that the
+/// user is trying to replace. For example, two of three members do not respond, and the user
+/// replaces one of them. The rule waits only for the other, which is enough for a majority.
 pub(super) fn wait_for_quorum(view: &View<'_>) -> Rule {
     if view.observed.has_quorum() {
         return Continue(());
@@ -76,7 +90,7 @@ pub(super) fn wait_for_quorum(view: &View<'_>) -> Rule {
     if responding.len() + expected.len() > half {
         view.contact(&expected)?;
         // Without a quorum, nothing lists the members. A machine that goes or was never verified
-        // may not be one, so the majority may also need the stopped machines that go.
+        // may not be a member, so the majority may also need the stopped machines that go.
         if view
             .staying()
             .filter(is_usable)
@@ -111,6 +125,12 @@ pub(super) fn wait_for_quorum(view: &View<'_>) -> Rule {
     )
 }
 
+/// Brings the control-plane machines that are new or half changed into service.
+///
+/// Otherwise, the next step could take a second node down while the first is still out of service.
+/// A member that is down or stranded also keeps other machines from joining etcd. For example, a
+/// new machine has become a learner that Talos no longer promotes. It would never vote, and would
+/// block each later replacement, so it reboots without its etcd data and joins again.
 pub(super) fn verify_control_plane(view: &View<'_>) -> Rule {
     let staying = || view.staying().filter(|machine| machine.is_control_plane());
     // etcd accepts no member while another one is down, so the wait for a joining node would time
@@ -135,11 +155,13 @@ pub(super) fn verify_workers(view: &View<'_>) -> Rule {
 
 /// Verifies the machines that are new, or were left in the middle of a change.
 ///
-/// Machines that already have the specified config come first. If it breaks them, the apply stops
-/// before it breaks any other machine.
+/// Machines that already have the specified config come first. If that config breaks them, the
+/// apply stops before it breaks any other machine. For example, a patch has kept the kubelet of
+/// general-0 from starting, and the apply has failed. general-0 has the config now, so the next
+/// apply would otherwise continue with general-1, and each attempt would break one more worker.
 fn verify<'a>(view: &View<'a>, machines: impl Iterator<Item = &'a Machine>) -> Rule {
-    // A drained node that still has to reboot stays cordoned. Otherwise, pods would return to it
-    // only to be evicted again.
+    // A drained node that still has to reboot stays cordoned. Otherwise, pods would return to the
+    // node only to be evicted again.
     let is_unfinished = |machine: &&Machine| {
         !machine.is_verified
             || machine.etcd == Some(Etcd::Joining)
@@ -173,7 +195,7 @@ fn verify<'a>(view: &View<'a>, machines: impl Iterator<Item = &'a Machine>) -> R
             && !view
                 .staying()
                 .filter(is_proof)
-                .any(|it| it.node.pool == first.node.pool)
+                .any(|machine| machine.node.pool == first.node.pool)
     };
     let first = outdated
         .iter()
@@ -185,6 +207,11 @@ fn verify<'a>(view: &View<'a>, machines: impl Iterator<Item = &'a Machine>) -> R
 
 /// Returns whether a machine needs the specified config, and can get it as a repair, earlier than
 /// `roll_out` would apply it.
+///
+/// A repair skips the steps that precede a config in `roll_out`: the new token issuer, the missing
+/// nodes and the upgrades. So it is only allowed if it needs none of them. For example, one of
+/// three members is down, and the config would reboot a healthy member. That member has to wait,
+/// because its reboot would cost etcd its quorum.
 fn can_configure(view: &View<'_>, machine: &Machine) -> bool {
     // A machine that others rely on must not reboot before the cluster has its full redundancy.
     // That would cost etcd its quorum, or a pool a worker that serves.
@@ -199,8 +226,8 @@ fn can_configure(view: &View<'_>, machine: &Machine) -> bool {
     // and have no provider ID yet.
     let starts_controller_early =
         machine.needs_initialization && !view.has_completed(Task::InitializeNodes);
-    // A node's Talos can refuse a config for the next version. And the config has the new token
-    // issuer, whose tokens the other API servers may still refuse.
+    // A node that still runs the old Talos can refuse a config for the new version. The config also
+    // has the new token issuer, whose tokens the other API servers may still refuse.
     machine.config != ConfigChange::None
         && machine.accepts_config
         && machine.issuer == Issuer::Current

@@ -9,8 +9,12 @@ use crate::rotation::Rotation;
 use crate::step::Action;
 use crate::view::View;
 
+/// Moves the API servers to the specified issuer of service-account tokens, in two rounds.
+///
 /// All API servers accept the new issuer before one uses it. Otherwise, they would refuse each
-/// other's tokens and cut off the CNI (kubernetes/kops#13818).
+/// other's tokens and cut off the CNI (kubernetes/kops#13818). For example, a cluster with three
+/// API servers turns on `cloud_integration`. In a single round, a pod could get a token from the
+/// first server, and be refused by the other two.
 pub(super) fn enable_integration(view: &View<'_>) -> Rule {
     for issuer in [Issuer::Accepted, Issuer::Current] {
         view.roll(
@@ -41,6 +45,13 @@ pub(super) fn trust_new_machines(view: &View<'_>) -> Rule {
     }
 }
 
+/// Gives the existing machines the CAs that the current stage of a rotation needs, and restarts the
+/// pods that know only the old CA.
+///
+/// Every node must accept the new CAs before any node uses them, and the old CAs stay until nothing
+/// depends on them. Otherwise, nodes and pods would be cut off from the API. For example, a worker
+/// that accepts only the old CA could not verify the API server of a replaced control-plane node.
+/// The module `rotation` has the stages.
 pub(super) fn set_trust(view: &View<'_>) -> Rule {
     // These tasks run before the control plane drops the old CAs. After that, a resumed apply could
     // not tell that they are due, and pods would stay cut off from the API.
@@ -57,7 +68,8 @@ pub(super) fn set_trust(view: &View<'_>) -> Rule {
         let is_given_up = machine.is_failed_worker() && !machine.has_current_secrets;
         machine.trust != view.trust_of(machine) && !is_given_up
     };
-    // The control plane first, or workers would keep accepting the old credentials. See `rotation`.
+    // The control plane changes first. Otherwise, workers would keep accepting the old credentials,
+    // as the module `rotation` explains.
     view.roll(
         Action::SetTrust,
         view.all()
@@ -105,11 +117,12 @@ pub(super) fn configure(view: &View<'_>) -> Rule {
     )
 }
 
-/// Configures the first of these machines that needs it, and the others of its pool that need the
-/// same.
+/// Configures the first of these machines that needs it, and the other machines of its pool that
+/// need the same kind of change.
 ///
 /// Machines that are down come first, so that a config that repairs them is applied before a
-/// healthy machine reboots.
+/// healthy machine reboots. For example, a bad patch has broken general-1, and the user has
+/// corrected the patch. If general-0 rebooted first, both workers would be down at once.
 pub(super) fn configure_machines<'a>(
     view: &View<'a>,
     machines: impl Iterator<Item = &'a Machine>,

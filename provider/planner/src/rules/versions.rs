@@ -20,6 +20,10 @@ fn runs(machine: &Machine, component: Component, condition: impl Fn(&Version) ->
 }
 
 /// Refuses versions that the nodes cannot reach in one supported step.
+///
+/// A finished upgrade cannot be undone, so the check precedes all steps. For example, the API
+/// servers run Kubernetes 1.34, and the spec has 1.36. Skipping 1.35 is not supported, and could
+/// leave API servers that cannot read the stored objects. Talos cannot skip a minor version either.
 pub(super) fn refuse_skew(view: &View<'_>) -> Rule {
     let kubernetes = &view.spec.kubernetes;
     let Some((first, oldest)) = view.oldest_api_server() else {
@@ -79,7 +83,10 @@ pub(super) fn refuse_skew(view: &View<'_>) -> Rule {
 
 /// Undoes installations that an interrupted apply has left, and that the spec no longer has.
 ///
-/// Otherwise, the node's next reboot would start a version that the user has reverted.
+/// Otherwise, the node's next reboot would start a version that the user has reverted, and Talos is
+/// never downgraded. For example, an apply has installed Talos v1.14 on general-0, and is killed
+/// before the reboot. The user goes back to v1.13, and adds a patch that needs a reboot. That
+/// reboot would start v1.14, unless v1.13 is installed again first.
 pub(super) fn revert_installations(view: &View<'_>) -> Rule {
     let is_reverted =
         |machine: &&Machine| machine.has_pending_installation && !view.needs_installation(machine);
@@ -91,13 +98,21 @@ pub(super) fn revert_installations(view: &View<'_>) -> Rule {
     )
 }
 
-/// Reverts an upgrade that has not reached all API servers. Once the last old one is gone, that is
-/// no longer possible.
+/// Reverts an upgrade of Kubernetes that has not reached all API servers.
+///
+/// Once the last old API server is gone, `refuse_skew` refuses the old version as a downgrade. For
+/// example, an upgrade to 1.36 has stopped after two of three API servers, because the third node
+/// is broken. The user goes back to 1.35. If the broken node were removed first, only API servers
+/// with 1.36 would be left, and the cluster could not return.
 pub(super) fn revert_kubernetes(view: &View<'_>) -> Rule {
-    // In the reverse order of an upgrade, so that no component is ever newer than an API server.
+    // The components go back in the reverse order of an upgrade, so that none is ever newer than an
+    // API server.
     Component::ALL.into_iter().rev().try_for_each(|component| {
         let is_newer = |machine: &&Machine| {
-            machine.responds() && runs(machine, component, |it| *it > view.spec.kubernetes)
+            machine.responds()
+                && runs(machine, component, |version| {
+                    *version > view.spec.kubernetes
+                })
         };
         view.roll(
             Action::SetVersion(component),
@@ -121,7 +136,8 @@ fn staying_or_voting<'a>(view: &View<'a>) -> impl Iterator<Item = &'a Machine> {
 /// Upgrades Kubernetes first if the new Talos does not support the version that runs.
 ///
 /// Otherwise, no machine could join or be upgraded. So this includes control-plane nodes that are
-/// replaced later.
+/// replaced later. For example, one apply takes a cluster from Talos v1.13 and Kubernetes 1.31 to
+/// v1.14 and 1.32. Talos usually goes first, but v1.14 does not support Kubernetes 1.31.
 pub(super) fn prepare_for_talos(view: &View<'_>) -> Rule {
     let mut versions = staying_or_voting(view).flat_map(|machine| machine.components.values());
     let needs_upgrade = versions.any(|version| version.minor < view.spec.oldest_kubernetes);
@@ -135,12 +151,16 @@ pub(super) fn prepare_for_talos(view: &View<'_>) -> Rule {
 /// Completes an upgrade that has reached all API servers, before the last control-plane node with
 /// an old kubelet is replaced.
 ///
-/// That kubelet is the only sign that the upgrade is incomplete. New nodes do not update the
-/// manifests, so kube-proxy would keep its old version for good.
+/// That kubelet can be the only sign that the upgrade is incomplete. New nodes do not update the
+/// manifests, so kube-proxy would keep its old version for good. For example, the upgrade of a
+/// cluster without workers is killed just after the last API server, and the next apply also
+/// changes the machine type. Once all machines are new, nothing would show that the manifests are
+/// outdated.
 pub(super) fn resume_upgrade(view: &View<'_>) -> Rule {
     let specified = &view.spec.kubernetes;
     let lags = |machine: &Machine| {
-        machine.is_control_plane() && runs(machine, Component::Kubelet, |it| it < specified)
+        machine.is_control_plane()
+            && runs(machine, Component::Kubelet, |version| version < specified)
     };
     let has_begun = view
         .oldest_api_server()
@@ -169,7 +189,12 @@ pub(super) fn upgrade_kubernetes(view: &View<'_>) -> Rule {
     upgrade_components(view, |_| true)
 }
 
-/// The steps of `talosctl upgrade-k8s` (`pkg/cluster/kubernetes` of Talos).
+/// Upgrades Kubernetes one component at a time, with the steps of `talosctl upgrade-k8s`
+/// (`pkg/cluster/kubernetes` of Talos).
+///
+/// Kubernetes supports no component that is newer than an API server, so all API servers go first.
+/// For example, if control-plane-0 got 1.36 for all its components at once, its kubelet would be
+/// newer than the API servers of the other two nodes.
 fn upgrade_components(view: &View<'_>, includes: fn(&Machine) -> bool) -> Rule {
     let differs = |version: &Version| *version != view.spec.kubernetes;
     let outdated: Vec<&Machine> = staying_or_voting(view)
@@ -191,7 +216,6 @@ fn upgrade_components(view: &View<'_>, includes: fn(&Machine) -> bool) -> Rule {
                 .filter(|machine| runs(machine, component, differs)),
         )
     };
-    // The API servers first, because no other component may be newer than they are.
     [
         Component::ApiServer,
         Component::ControllerManager,
@@ -200,8 +224,9 @@ fn upgrade_components(view: &View<'_>, includes: fn(&Machine) -> bool) -> Rule {
     ]
     .into_iter()
     .try_for_each(upgrade)?;
-    // Before the kubelets, because only an old kubelet shows a resumed apply that the upgrade is
-    // incomplete. In the other order, a kill could leave kube-proxy at the old version.
+    // The manifests are updated before the kubelets, because only an old kubelet shows a resumed
+    // apply that the upgrade is incomplete. In the other order, a kill could leave kube-proxy at
+    // the old version.
     view.once(Task::UpdateManifests)?;
     upgrade(Component::Kubelet)
 }

@@ -30,8 +30,12 @@ pub(super) fn remove_unhealthy(view: &View<'_>) -> Rule {
     )
 }
 
-/// Keeps evicted pods off the workers that go. Otherwise, a pod could be evicted again and again,
-/// and a workload without a budget could lose all its replicas at once.
+/// Taints the workers that go, so that evicted pods avoid them.
+///
+/// Otherwise, a pod could be evicted again and again, and a workload without a budget could lose
+/// all its replicas at once. For example, a pool shrinks from three workers to one. A replica that
+/// is evicted from general-1 could move to general-2, beside the only other replica, and the next
+/// drain would evict both.
 pub(super) fn repel_pods(view: &View<'_>) -> Rule {
     let leaving = view.going().map(|(machine, _)| machine).filter(|machine| {
         !machine.is_control_plane() && machine.is_schedulable() && !machine.repels_pods
@@ -52,10 +56,12 @@ fn can_taint(view: &View<'_>) -> bool {
     view.observed.api_responds && !view.observed.is_etcd_full
 }
 
-/// Removes the machines whose node has a better machine.
+/// Removes the machines whose node has a better machine, once that machine takes pods.
+///
+/// An earlier removal would shrink the pool, and a replacement that never works would cost a
+/// working node. For example, general-0 gets a machine type on which the kubelet never becomes
+/// ready. The old machine keeps serving, and the user can change the type back.
 pub(super) fn remove_replaced(view: &View<'_>) -> Rule {
-    // Until the better machine takes pods, the removal would shrink the pool, and a replacement
-    // that never works would cost a working node.
     let serving = going(view, Removal::Replaced).filter(|machine| machine.is_schedulable());
     view.wait_until_schedulable(
         serving
@@ -68,8 +74,13 @@ pub(super) fn remove_replaced(view: &View<'_>) -> Rule {
     )
 }
 
-/// Fills the gaps of the pools in which workers reboot. Otherwise, the gaps would use up
-/// `max_unavailable`.
+/// Creates the missing workers of the pools in which workers reboot, and replaces their outdated
+/// workers that take no pods.
+///
+/// A missing worker counts towards `max_unavailable`, so the reboots would take the pool below its
+/// promised capacity. For example, a pool of three with `max_unavailable = 1` has lost general-2,
+/// and gets a new Talos version. Rebooting general-0 now would leave one worker, so general-2 is
+/// created first.
 pub(super) fn restore_capacity(view: &View<'_>) -> Rule {
     view.worker_pools().try_for_each(|(name, pool)| {
         let reboots =
@@ -85,12 +96,17 @@ pub(super) fn restore_capacity(view: &View<'_>) -> Rule {
     })
 }
 
-/// Recreates the lost workers of pools whose machine config changes. That config may be why they
-/// were lost, and each apply would then break one more.
+/// Recreates the lost workers of the pools whose machine config changes, before the other workers
+/// get that config.
+///
+/// The config may be why the workers were lost, and each apply would then break one more. For
+/// example, a patch has broken general-0, which was deleted as unhealthy. Its replacement boots
+/// with the same patch and fails its verification, so the apply stops before the patch reaches
+/// general-1.
 pub(super) fn recreate_lost(view: &View<'_>) -> Rule {
     let changes = |pool: &PoolName| {
         view.staying()
-            .any(|it| it.node.pool == *pool && it.config != ConfigChange::None)
+            .any(|machine| machine.node.pool == *pool && machine.config != ConfigChange::None)
     };
     view.create(view.lost().filter(|node| changes(&node.pool)).cloned())
 }
@@ -103,8 +119,13 @@ pub(super) fn create_missing(view: &View<'_>) -> Rule {
     })
 }
 
-/// Replaces the workers that are both outdated and unhealthy. Repairs leave them out, because they
-/// go anyway.
+/// Replaces the workers that are both outdated and unhealthy.
+///
+/// Repairs leave these workers out, because they go anyway. But their regular replacement comes
+/// after drains that a workload can block, and the workload may be waiting for this very node. For
+/// example, general-2 is dead while its pool gets a new machine type, and the same apply reboots
+/// the workers of another pool. A budget can block those drains until the replica from general-2
+/// runs again.
 pub(super) fn replace_unhealthy(view: &View<'_>) -> Rule {
     // Failed machines that have a replacement go first. Otherwise, more than `max_surge` nodes
     // could have two machines.
@@ -122,6 +143,12 @@ pub(super) fn replace_unhealthy(view: &View<'_>) -> Rule {
     })
 }
 
+/// Removes the workers that the spec no longer has.
+///
+/// `roll` only protects the capacity of a machine's own pool, and a pool that goes needs none. So
+/// before a whole pool goes, this rule also waits for the other pools. For example, the user
+/// replaces the pool `general` with a pool `apps`. Without the wait, the pods of `general` could be
+/// evicted before any worker of `apps` is ready.
 pub(super) fn remove_surplus(view: &View<'_>) -> Rule {
     let loses_pool = |machine: &Machine| {
         view.spec
@@ -129,8 +156,6 @@ pub(super) fn remove_surplus(view: &View<'_>) -> Rule {
             .get(&machine.node.pool)
             .is_none_or(|pool| pool.indexes.is_empty())
     };
-    // `roll` only protects the capacity of a machine's own pool, and a pool that goes needs none.
-    // Without this wait, its pods could be evicted before any other pool has room.
     if let Some(machine) =
         going(view, Removal::Surplus).find(|machine| machine.serves() && loses_pool(machine))
     {
@@ -147,6 +172,12 @@ pub(super) fn replace(view: &View<'_>) -> Rule {
         .try_for_each(|(name, pool)| replace_some(view, name, pool, |_| true))
 }
 
+/// Begins to replace the outdated workers of a pool that `filter` accepts.
+///
+/// The new machines come first, `max_surge` at a time, so the pool keeps its capacity.
+/// `remove_replaced` deletes the old machines afterwards. For example, a pool of three with
+/// `max_surge = 1` gets a new machine type. It has three or four machines throughout, and if the
+/// cloud has no capacity for the type, all three old workers still serve.
 fn replace_some(
     view: &View<'_>,
     name: &PoolName,
@@ -155,8 +186,8 @@ fn replace_some(
 ) -> Rule {
     let outdated = going(view, Removal::Outdated)
         .filter(|machine| machine.node.pool == *name && filter(machine));
-    // Such a cloud cannot have two machines for one node. The old one goes first, one at a time,
-    // because each removal takes capacity away.
+    // A cloud that rebuilds machines, such as Docker, cannot have two machines for one node. The
+    // old machines go first, one at a time, because each removal takes capacity away.
     if view.spec.rebuilds_machines {
         return view.roll(Action::Remove(Removal::Outdated), outdated.take(1));
     }
@@ -167,7 +198,11 @@ fn replace_some(
     )
 }
 
-/// Registers workers as soon as they are verified.
+/// Adds workers to the ingress load balancer as soon as they are verified.
+///
+/// A worker leaves the load balancer before it is deleted. If new workers only joined at the end of
+/// the apply, the load balancer could run out of targets. For example, when all workers get a new
+/// machine type, the ingress would be down from the removal of the last old worker until then.
 pub(super) fn add_targets(view: &View<'_>) -> Rule {
     if view.spec.ingress {
         set_targets(view)
