@@ -1,7 +1,7 @@
 // Builds network-oracle for `make flux-network`.
 module inferadb.com/acceptance-tests/tools/network-oracle
 
-go 1.26.6
+go 1.27.0
 
 require github.com/cilium/cilium v1.20.6
 
@@ -139,7 +139,7 @@ require (
 )
 
 // Cilium asks for slightly newer libraries than the other tools use. With them, Go would compile Kubernetes' client a second time
-// (ADR 0042).
+// (docs/architecture-decisions/tests.md).
 exclude (
 	github.com/fsnotify/fsnotify v1.10.0
 	github.com/fsnotify/fsnotify v1.10.1

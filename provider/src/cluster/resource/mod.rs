@@ -49,6 +49,8 @@ fn for_state((state, private): (ClusterModel, ClusterPrivate)) -> (ClusterModel,
 
 impl Resource for ClusterResource {
     const NAME: &'static str = "cluster";
+    const SCHEMA_VERSION: i64 = 0;
+    const PRIVATE_VERSION: u32 = 1;
     const RESUMES_CREATE: bool = true;
     const TIMEOUTS: DefaultTimeouts = DefaultTimeouts {
         create: Duration::from_hours(1),
@@ -108,9 +110,7 @@ impl Resource for ClusterResource {
             prior,
             plan,
         );
-        let known = private
-            .map(|private| private.machines.clone())
-            .unwrap_or_default();
+        let known = private.map_or_default(|private| private.machines.clone());
         plan::listed::prepare(cx, Some((prior, &known)), plan).await?;
         let mut approval = Box::pin(plan::update(cx, private, prior, config, plan)).await?;
         let planned = Box::pin(plan::erasures::plan(cx, Some((prior, private)), plan)).await?;

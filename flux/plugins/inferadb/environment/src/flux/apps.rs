@@ -148,7 +148,7 @@ fn bucket_token(layers: &Layers<'_>) -> Option<Json> {
 }
 
 /// Holds back a certificate until the plugin has seen the host's record. cert-manager's resolver
-/// would keep an earlier answer (ADR 0048).
+/// would keep an earlier answer (docs/architecture-decisions/apps.md).
 fn wait_for_record(host: &str) -> [(&'static [&'static str], Json); 2] {
     let is_checked = format!("'{DNS_CHECKED}' in self.metadata.annotations");
     let dependencies = json!([
@@ -208,6 +208,7 @@ fn variables(layers: &Layers<'_>, name: &str, app: &App, hosts: &[String]) -> Js
         "APP_MEMORY": format!("{}Gi", app.quota.memory_gib),
         "APP_STORAGE": format!("{}Gi", app.quota.storage_gib),
         "APP_PODS": app.quota.pods.to_string(),
+        "APP_CONTAINER_MEMORY": format!("{}Gi", app.quota.container_memory_gib),
     });
     if let Some(bucket) = layers.environment.app_bucket(layers.region, name) {
         variables["APP_BUCKET"] = json!(bucket.name);

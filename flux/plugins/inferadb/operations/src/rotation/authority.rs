@@ -1,5 +1,5 @@
 //! The versions through which the database's CA goes, so that old and new pods always trust each
-//! other (docs/architecture-decisions/0033).
+//! other (docs/architecture-decisions/database.md).
 //!
 //! cert-manager gives each pod one root to trust, so the two CAs cannot overlap in a bundle. They
 //! certify each other instead:
@@ -199,8 +199,7 @@ pub(super) fn has_issued(version: &Properties, secret: &Object) -> bool {
     let chain = certificates::from_pem(
         version
             .get("certificate")
-            .map(Secret::expose)
-            .unwrap_or_default()
+            .map_or_default(Secret::expose)
             .as_bytes(),
     );
     let [leaf, trusted] = ["tls.crt", "ca.crt"]

@@ -1,5 +1,6 @@
 //! The store of a home that has none: a SOPS file for each key, on the branch that the clusters
-//! sync (ADR 0020). The user's checkout is never read, so an old one cannot bring back a secret.
+//! sync (docs/architecture-decisions/environments.md). The user's checkout is never read, so an old
+//! one cannot bring back a secret.
 
 mod files;
 
@@ -142,11 +143,7 @@ impl GitStore {
             Ok(())
         };
         self.change(&message, true, set).await?;
-        Ok(self
-            .get_for_update(key)
-            .await?
-            .map(|(it, _)| it)
-            .unwrap_or_default())
+        Ok(self.get_for_update(key).await?.map_or_default(|(it, _)| it))
     }
 
     /// Creates or replaces keys in one commit, each with a note that is not encrypted.
