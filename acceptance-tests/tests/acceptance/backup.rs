@@ -27,9 +27,8 @@ async fn boundary(world: &World, role_arn: &str) -> String {
 async fn creates_updates_and_destroys(kind: Kind) {
     let world = World::start().await;
     let with = |settings: &str, boundary: Option<&str>| {
-        let boundary = boundary
-            .map(|arn| format!("aws {{\npermissions_boundary = \"{arn}\"\n}}"))
-            .unwrap_or_default();
+        let boundary =
+            boundary.map_or_default(|arn| format!("aws {{\npermissions_boundary = \"{arn}\"\n}}"));
         with_replica(
             &world,
             &format!("{settings}\nreplica {{\nprovider_region = \"us-west-1\"\n{boundary}\n}}"),

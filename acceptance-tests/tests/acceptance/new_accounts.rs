@@ -384,7 +384,7 @@ async fn programs_use_the_private_address_and_nodes_can_be_inspected(kind: Kind)
     for fact in [private, "service etcd: Running", "stage: running"] {
         assert!(file("state.txt").contains(fact), "{}", file("state.txt"));
     }
-    assert!(!file("kubelet.log").is_empty());
+    assert_ne!(file("kubelet.log"), "");
     let mut names = inspection.files.keys();
     assert!(names.any(|name| name.contains("kube-system/kube-apiserver")));
 

@@ -34,7 +34,7 @@ async fn answers_with_import_ids_and_checked_credentials(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &world.two_nodes(""));
     let id = world.cluster_id();
-    assert!(import_ids(&workspace, &id).await.is_empty());
+    assert_eq!(import_ids(&workspace, &id).await, [] as [String; 0]);
     workspace.apply().await.unwrap().succeeds();
     let (region_id, _) = id.rsplit_once('/').unwrap();
     assert_eq!(import_ids(&workspace, &id).await, [region_id, &id]);

@@ -163,7 +163,7 @@ async fn creates_and_destroys_the_environment() {
 
     let again = tree.apply(DEV, &[]).await.succeeds();
     assert!(again.planned().is_empty(), "{}", again.report());
-    assert!(!existing_objects().is_empty());
+    assert_ne!(existing_objects(), [] as [String; 0]);
     tree.destroy(DEV, &[]).await.succeeds();
     assert_eq!(existing_objects(), Vec::<String>::new());
 }
@@ -248,7 +248,7 @@ fn runs_the_documented_commands() {
              inferadb.com/region=local inferadb.dev.left"
         ));
     }
-    assert!(!existing_objects().is_empty());
+    assert_ne!(existing_objects(), [] as [String; 0]);
     run(down);
     assert_eq!(existing_objects(), Vec::<String>::new());
 }

@@ -101,7 +101,7 @@ async fn test_google_modules(kind: Kind) {
     tree.allow_destroy();
     let mut modules = directories("terraform/modules");
     modules.retain(|module| uses(module, "google"));
-    assert!(!modules.is_empty());
+    assert_ne!(modules, [] as [String; 0]);
     for module in modules {
         module_tests::run(&tree, &format!("modules/{module}")).await;
         let example = format!("modules/{module}/examples/complete");

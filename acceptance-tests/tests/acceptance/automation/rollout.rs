@@ -87,7 +87,7 @@ async fn a_saved_plan_has_the_steps(kind: Kind) {
 
     let harmless = plan(&workspace, &world.two_nodes("tags = { team = \"a\" }")).await;
     assert_eq!(harmless, cluster(&workspace).await["rollout"]);
-    assert!(violations(&workspace).await.is_empty());
+    assert_eq!(violations(&workspace).await, [] as [String; 0]);
 
     // The value turns out to be the same.
     set_late(&workspace, 2, "");
@@ -140,7 +140,7 @@ async fn a_plan_without_the_secrets_is_only_assumed(kind: Kind) {
     workspace.plan().await.unwrap().is_empty_plan();
     last["status"] = json!("planned");
     assert_eq!(plan(&workspace, &with("d", 1)).await, last);
-    assert!(violations(&workspace).await.is_empty());
+    assert_eq!(violations(&workspace).await, [] as [String; 0]);
 }
 
 #[acceptance(groups, needs = "jq")]

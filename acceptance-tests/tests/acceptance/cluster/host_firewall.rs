@@ -41,9 +41,9 @@ async fn a_lockout_is_reverted(cluster: &Running, patched: &[&str]) {
     cluster.configure(|it| it.extra = patches(patched));
     let applied = cluster.apply().await.fails();
     applied.says(&["cut node `control-plane-0` off", "50000"]);
-    assert!(config(cluster, "control-plane-0") == before);
+    assert_eq!(config(cluster, "control-plane-0"), before);
     assert_eq!(modes(cluster, "control-plane-0"), ["TRY"]);
-    assert!(modes(cluster, "general-0").is_empty());
+    assert_eq!(modes(cluster, "general-0"), [] as [String; 0]);
 }
 
 async fn refuses_what_a_trial_would_miss(cluster: &Running) {

@@ -40,7 +40,7 @@ async fn plans_say_when_a_reset_or_a_restore_brings_them_back(kind: Kind) {
         .await
         .succeeds()
         .warns(&["accept revoked CAs", "`control-plane-0`"]);
-    assert!(nodes.config(id).unwrap() == rotated);
+    assert_eq!(nodes.config(id).unwrap(), rotated);
 
     let (snapshots, _) = objects(&cluster.world).await;
     let (old, new): (Vec<_>, Vec<_>) = snapshots

@@ -75,9 +75,8 @@ async fn a_node_stays_cordoned_if_a_volume_fails_after_its_reboot(kind: Kind) {
     }
 
     cluster.configure(|_| ()).apply().await.succeeds();
-    assert!(
-        kubernetes::cordoned_nodes(&cluster.workspace)
-            .await
-            .is_empty()
+    assert_eq!(
+        kubernetes::cordoned_nodes(&cluster.workspace).await,
+        [] as [String; 0]
     );
 }

@@ -185,7 +185,7 @@ impl Trial {
         let unrestored = self.unrestored().await;
         self.reset(&unrestored).await;
         for key in &unrestored {
-            let mutation = round.get(key).map(Mutation::to_string).unwrap_or_default();
+            let mutation = round.get(key).map_or_default(Mutation::to_string);
             self.fail(format!("not repaired: {key} {mutation}"));
             if let Some(object) = self.current.get(key) {
                 println!("  now: {}", object.fields);

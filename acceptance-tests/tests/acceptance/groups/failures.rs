@@ -70,7 +70,10 @@ async fn resumes_a_group_after_kills(kind: Kind) {
     for (index, at) in points.into_iter().enumerate() {
         workspace.write("main.tf", &without.hcl()).unwrap();
         workspace.apply().await.unwrap().succeeds();
-        assert!(world.inventory().await.of("launch-template").is_empty());
+        assert_eq!(
+            world.inventory().await.of("launch-template"),
+            [] as [&sandbox::Object; 0]
+        );
         workspace.write("main.tf", &with.hcl()).unwrap();
         let place = format!("{at:?}");
         let signal = if index % 2 == 0 {

@@ -394,7 +394,10 @@ async fn converts_imports_and_removes_pools(kind: Kind) {
     apply(&second, &plain).await;
     assert_drained_first(&world, &launched);
     assert_healthy(&world, &second, 4).await;
-    assert!(world.inventory().await.of("auto-scaling-group").is_empty());
+    assert_eq!(
+        world.inventory().await.of("auto-scaling-group"),
+        [] as [&sandbox::Object; 0]
+    );
 
     // Without groups, it needs no permissions for them. Nor does it need those for policies that
     // others add to the roles of nodes.

@@ -79,7 +79,7 @@ pub(crate) fn valid_configs(world: &World) {
     }
     let mut library = Machinery::newest();
     let configs = nodes.configs();
-    assert!(!configs.is_empty());
+    assert_ne!(configs, [] as [String; 0]);
     for (number, config) in configs.iter().enumerate() {
         let answer = library.request(&json!({"op": "load", "config": config}));
         let answer =

@@ -145,8 +145,7 @@ resource "inferadb_region" "nyc1" {{
             let image = cluster
                 .image
                 .as_ref()
-                .map(|image| format!("image = \"{image}\""))
-                .unwrap_or_default();
+                .map_or_default(|image| format!("image = \"{image}\""));
             let _ = write!(
                 hcl,
                 r#"

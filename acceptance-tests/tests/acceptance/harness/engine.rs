@@ -132,9 +132,7 @@ impl Engine {
     /// Returns a configuration with only a region.
     pub(crate) fn region(&self) -> Configuration {
         let image = |attribute: &str, name: &str| {
-            variable(name)
-                .map(|image| format!("{attribute} = \"{image}\"\n"))
-                .unwrap_or_default()
+            variable(name).map_or_default(|image| format!("{attribute} = \"{image}\"\n"))
         };
         let docker = image("load_balancer_image", "INFERADB_TEST_PROXY_IMAGE")
             + &image("backup_image", "INFERADB_TEST_STORE_IMAGE");

@@ -357,8 +357,7 @@ fn blocks(blocks: &[Block]) -> String {
     {
         let disk = disk
             .as_ref()
-            .map(|it| format!("install_disk {{\n{it}\n}}"))
-            .unwrap_or_default();
+            .map_or_default(|it| format!("install_disk {{\n{it}\n}}"));
         writeln!(
             hcl,
             "machine {{\nindex = {index}\naddress = {address}\n{extra}\n{disk}\n}}"

@@ -120,5 +120,5 @@ async fn copies_are_reported_and_left_alone(kind: Kind) {
     .await;
     workspace.destroy().await.unwrap().succeeds();
     assert!(!world.inventory().await.machines().contains(copy));
-    assert!(world.inventory().await.0.is_empty());
+    assert_eq!(world.inventory().await.0, [] as [sandbox::Object; 0]);
 }

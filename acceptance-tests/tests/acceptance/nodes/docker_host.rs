@@ -129,7 +129,10 @@ async fn recreates_a_cordoned_worker(kind: Kind, world: &World, configuration: &
     ]);
 
     workspace.apply().await.unwrap().succeeds();
-    assert!(kubernetes::cordoned_nodes(&workspace).await.is_empty());
+    assert_eq!(
+        kubernetes::cordoned_nodes(&workspace).await,
+        [] as [String; 0]
+    );
     assert_eq!(kubernetes::node_names(&workspace).await.len(), 2);
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;

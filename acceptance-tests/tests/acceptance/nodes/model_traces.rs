@@ -193,7 +193,10 @@ impl Replay {
                 (operation, _) => (operation, ABSENT.to_owned()),
             });
         let expected = with_sorted_creations(expected.collect());
-        assert!(!expected.is_empty());
+        assert_ne!(
+            expected,
+            [] as [(planner_model::Operation, std::string::String); 0]
+        );
         assert_eq!(
             self.operations_after(newest).await,
             expected,

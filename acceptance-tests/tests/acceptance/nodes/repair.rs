@@ -144,7 +144,10 @@ async fn a_node_that_rebooted_as_a_learner_joins_etcd_again(kind: Kind) {
         .warns(&["Reboot 1 node to join etcd again: control-plane-1"]);
     workspace.apply_plan().await.unwrap().succeeds();
     assert_eq!(world.inventory().await.machines(), machines);
-    assert!(kubernetes::cordoned_nodes(&workspace).await.is_empty());
+    assert_eq!(
+        kubernetes::cordoned_nodes(&workspace).await,
+        [] as [String; 0]
+    );
     assertions::etcd_kept_its_quorum(&world);
     workspace.plan().await.unwrap().is_empty_plan();
     workspace.destroy().await.unwrap().succeeds();

@@ -28,10 +28,7 @@ route53.change_resource_record_sets(HostedZoneId=zone, ChangeBatch={{"Changes": 
 
 async fn resolve(world: &World) -> String {
     let addresses = world.aws().aws().resolve(NAME).await.unwrap();
-    addresses
-        .first()
-        .map(ToString::to_string)
-        .unwrap_or_default()
+    addresses.first().map_or_default(ToString::to_string)
 }
 
 #[acceptance(aws, slow)]

@@ -122,7 +122,10 @@ pub(crate) fn installed_after(world: &World, number: u64) -> Vec<String> {
 
 pub(crate) async fn finish(world: &World, workspace: &Workspace) {
     workspace.plan().await.unwrap().is_empty_plan();
-    assert!(kubernetes::cordoned_nodes(workspace).await.is_empty());
+    assert_eq!(
+        kubernetes::cordoned_nodes(workspace).await,
+        [] as [String; 0]
+    );
     assertions::one_etcd_cluster(world).await;
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
@@ -465,7 +468,7 @@ async fn refuses_to_upgrade_nodes_with_an_argument_that_the_new_version_reserves
         "tls-min-version",
         "No node was upgraded",
     ]);
-    assert!(installed_after(&world, before).is_empty());
+    assert_eq!(installed_after(&world, before), [] as [String; 0]);
 
     for version in ["v1.13.9", "v1.14.1"] {
         workspace.write("main.tf", &at(version).hcl()).unwrap();

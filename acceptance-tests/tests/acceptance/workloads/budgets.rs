@@ -114,10 +114,9 @@ async fn a_blocked_roll_can_be_taken_back(kind: Kind) {
     cluster.configure(|_| ()).apply().await.succeeds();
     cluster.plan().await.is_empty_plan();
     assert_eq!(cluster.world.inventory().await.machines(), machines);
-    assert!(
-        kubernetes::cordoned_nodes(&cluster.workspace)
-            .await
-            .is_empty()
+    assert_eq!(
+        kubernetes::cordoned_nodes(&cluster.workspace).await,
+        [] as [String; 0]
     );
     let taints = kubernetes::taints(&cluster.workspace).await;
     assert!(!taints.concat().contains("outdated"), "{taints:?}");

@@ -27,7 +27,10 @@ async fn the_last_schedulable_worker_stays(kind: Kind) {
     kubernetes::report_unresponsive(workspace, &first, 1).await;
     workspace.apply_plan().await.unwrap().fails();
     assert_eq!(cluster.world.inventory().await.machines().len(), 3);
-    assert!(kubernetes::cordoned_nodes(workspace).await.is_empty());
+    assert_eq!(
+        kubernetes::cordoned_nodes(workspace).await,
+        [] as [String; 0]
+    );
     cluster
         .plan()
         .await

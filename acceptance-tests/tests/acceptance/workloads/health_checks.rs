@@ -44,10 +44,9 @@ async fn a_failing_check_stops_drains_but_no_new_node(kind: Kind) {
         let applied = apply(pool, check).await.fails();
         applied.says(&[problem, "remove the `health_check` block"]);
         assert_eq!(kubernetes::node_names(&cluster.workspace).await.len(), 3);
-        assert!(
-            kubernetes::cordoned_nodes(&cluster.workspace)
-                .await
-                .is_empty()
+        assert_eq!(
+            kubernetes::cordoned_nodes(&cluster.workspace).await,
+            [] as [String; 0]
         );
     }
 

@@ -51,10 +51,9 @@ async fn a_no_execute_taint_follows_a_drain(kind: Kind) {
     cluster.apply().await.succeeds();
     assert_eq!(nodes_with(&cluster, EVICTING).await, 2);
     assert_eq!(cluster.world.nodes().unwrap().boots(first), 1);
-    assert!(
-        kubernetes::cordoned_nodes(&cluster.workspace)
-            .await
-            .is_empty()
+    assert_eq!(
+        kubernetes::cordoned_nodes(&cluster.workspace).await,
+        [] as [String; 0]
     );
     cluster.plan().await.is_empty_plan();
 }

@@ -286,7 +286,7 @@ async fn bootstrap_needs_an_age_key_and_conditional_writes() {
     let as_stranger =
         format!("XDG_CONFIG_HOME=~/none SOPS_AGE_KEY_FILE=~/stranger.txt {bootstrap}");
     assert_fails(&laptop, &as_stranger, "Set `SOPS_AGE_KEY_FILE`").await;
-    assert!(cloud.inventory().is_empty());
+    assert_eq!(cloud.inventory(), [] as [sandbox::Object; 0]);
     cloud.configure(|it| it.has_conditional_writes = false);
     assert_fails(&laptop, &bootstrap, "ignores `If-None-Match`").await;
 }

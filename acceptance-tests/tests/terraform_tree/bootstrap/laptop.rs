@@ -291,10 +291,7 @@ impl Laptop {
         let location = CloudRegion::named(ProviderType::Aws, region).unwrap();
         let name = format!("inferadb/{name}");
         let value = ask_provider(self.provider(), location, GetSecret { name }).await;
-        value
-            .unwrap()
-            .map(|it| it.expose().to_owned())
-            .unwrap_or_default()
+        value.unwrap().map_or_default(|it| it.expose().to_owned())
     }
 
     /// Prepares the provider for a request.

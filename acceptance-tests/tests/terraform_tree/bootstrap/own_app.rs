@@ -241,7 +241,10 @@ impl Trial {
 #[ignore = "needs terraform, aws, flux-live, kubectl, kustomize, charts, schemas, helm, machinery, gpg, unzip, age, sops"]
 async fn an_app_gets_its_name_and_components_come_and_go() {
     let trial = Trial::bootstrap().await;
-    assert!(trial.laptop.documents_of("domain_record").is_empty());
+    assert_eq!(
+        trial.laptop.documents_of("domain_record"),
+        [] as [serde_json::Value; 0]
+    );
     assert!(trial.releases().await.contains("kube-prometheus-stack"));
     trial.assert_is_confined().await;
 

@@ -35,7 +35,7 @@ fn version(key: &str, generation: u32, etag: &str, written: u32, deleted: Option
          <Size>2</Size><Owner><ID>1</ID></Owner></Version>",
         deleted.is_none(),
         time(written),
-        deleted.map(time).unwrap_or_default()
+        deleted.map_or_default(time)
     )
 }
 

@@ -95,7 +95,7 @@ async fn a_step_stores_the_format_and_changes_nothing_in_a_newer_one() {
         pod.fails(&format!("{STEP} {action}"), "only a later release knows")
             .await;
     }
-    assert!(pod.machine.state().commands.is_empty());
+    assert_eq!(pod.machine.state().commands, [] as [String; 0]);
     assert!(pod.store("nyc1").get("customer/a").is_some());
     assert!(pod.database("nyc1").values().await.is_err());
 

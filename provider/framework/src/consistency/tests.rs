@@ -42,8 +42,8 @@ fn plans_contain_configured_or_prior_values() {
         optional: "old".into(),
         ..config.clone()
     };
-    assert!(plan(&config, None, &config).is_empty());
-    assert!(plan(&config, Some(&prior), &prior).is_empty());
+    assert_eq!(plan(&config, None, &config), [] as [String; 0]);
+    assert_eq!(plan(&config, Some(&prior), &prior), [] as [String; 0]);
     let other = Everything {
         optional: "other".into(),
         ..config.clone()
@@ -59,7 +59,7 @@ fn plans_contain_configured_or_prior_values() {
         optional_computed: "x".into(),
         ..config.clone()
     };
-    assert!(plan(&config, None, &computed).is_empty());
+    assert_eq!(plan(&config, None, &computed), [] as [String; 0]);
 }
 
 #[test]
@@ -128,7 +128,7 @@ fn results_contain_the_known_values_of_the_plan() {
         set: [applied("k", "c")].into_iter().collect::<Set<_>>().into(),
         ..Everything::default()
     };
-    assert!(apply(&planned, &consistent).is_empty());
+    assert_eq!(apply(&planned, &consistent), [] as [String; 0]);
     assert_eq!(
         apply(
             &planned,

@@ -63,7 +63,7 @@ fn describe(
         format!(
             "after {:?}{}",
             moment.operation,
-            moment.id.map(|id| format!(" {id}")).unwrap_or_default()
+            moment.id.map_or_default(|id| format!(" {id}"))
         )
     };
     let count = interruption.map_or(run.plans.len(), |(_, index)| run.history[index].steps);
@@ -81,10 +81,9 @@ fn describe(
     }
     lines.push(match (interruption, &run.stop) {
         (Some((how, index)), _) => format!("{how} {}", after(&run.history[index])),
-        (_, Some(Stop::Violated(_))) => format!(
-            "violation {}",
-            run.history.last().map(after).unwrap_or_default()
-        ),
+        (_, Some(Stop::Violated(_))) => {
+            format!("violation {}", run.history.last().map_or_default(after))
+        }
         (_, Some(stop)) => format!("{stop:?}"),
         (_, None) => "complete".to_owned(),
     });

@@ -297,6 +297,6 @@ mod tests {
                 .to_vec()
         };
         assert_eq!(surplus(keys(), 2), ["a.snapshot"]);
-        assert!(surplus(keys(), 3).is_empty());
+        assert_eq!(surplus(keys(), 3), [] as [String; 0]);
     }
 }

@@ -213,7 +213,7 @@ mod tests {
                 "Remove machine.sysctls.a.b",
             ]
         );
-        assert!(changes(old, old).is_empty());
+        assert_eq!(changes(old, old), [] as [String; 0]);
     }
 
     #[test]

@@ -169,7 +169,7 @@ mod tests {
     #[test]
     fn keeps_most_pods_of_a_controller_available() {
         assert_eq!(batch(&[(2020, true); 8]), ["0", "1"]);
-        assert!(batch(&[(2022, false), (2020, true)]).is_empty());
+        assert_eq!(batch(&[(2022, false), (2020, true)]), [] as [String; 0]);
         assert_eq!(batch(&[(2022, true), (2020, true)]), ["1"]);
         assert_eq!(batch(&[(2022, false), (2020, false), (2020, true)]), ["1"]);
     }

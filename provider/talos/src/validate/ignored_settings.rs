@@ -74,6 +74,9 @@ mod tests {
             paths("{apiVersion: v1alpha1, kind: UnattendedInstallConfig, installer: {image: a}}"),
             ["UnattendedInstallConfig: installer.image"]
         );
-        assert!(paths("machine: {install: {disk: /dev/sda, extraKernelArgs: []}}").is_empty());
+        assert_eq!(
+            paths("machine: {install: {disk: /dev/sda, extraKernelArgs: []}}"),
+            [] as [String; 0]
+        );
     }
 }

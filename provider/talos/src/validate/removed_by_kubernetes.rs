@@ -129,7 +129,7 @@ mod tests {
     fn reports_what_the_version_no_longer_has() {
         let gate =
             "apiServer extraArgs: {feature-gates: 'AllAlpha=false,HonorPVReclaimPolicy=true'}";
-        assert!(removed("1.35.4", gate).is_empty());
+        assert_eq!(removed("1.35.4", gate), [] as [String; 0]);
         assert_eq!(
             removed("1.36.1", gate),
             [
@@ -156,7 +156,10 @@ mod tests {
         ] {
             assert_eq!(removed(version, patch).len(), 1, "{patch}");
         }
-        assert!(removed("1.32.9", "apiServer extraArgs: {cloud-config: x}").is_empty());
+        assert_eq!(
+            removed("1.32.9", "apiServer extraArgs: {cloud-config: x}"),
+            [] as [String; 0]
+        );
     }
 
     #[test]

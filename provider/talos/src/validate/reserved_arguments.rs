@@ -107,7 +107,7 @@ mod tests {
     fn talos_1_14_reserves_the_tls_version() {
         let text = "machine: {type: controlplane}\ncluster: {apiServer: {extraArgs: {profiling: \
                     'false', tls-min-version: VersionTLS12}}}\n";
-        assert!(reserved_in("v1.13.9", text).is_empty());
+        assert_eq!(reserved_in("v1.13.9", text), [] as [String; 0]);
         assert_eq!(
             reserved_in("v1.14.1", text),
             [

@@ -128,5 +128,5 @@ fn clusters_and_modules_need_nothing_else() {
                 .env("KUSTOMIZE", program("kustomize")),
         )
     };
-    assert!(build(&unpacked) == build(repository()));
+    assert_eq!(build(&unpacked), build(repository()));
 }

@@ -274,14 +274,14 @@ mod tests {
     #[tokio::test]
     async fn passes_more_input_than_a_pipe_holds() {
         let input = "x".repeat(1 << 20);
-        assert!(
+        assert_eq!(
             shell("cat")
                 .input(input.clone().into())
                 .output()
                 .await
                 .unwrap()
-                .expose()
-                == input
+                .expose(),
+            input
         );
     }
 

@@ -164,7 +164,7 @@ fn fails_if_another_region_answers() {
     smoke(&workspace, &services, "prod sfo1")
         .exits(1)
         .says("A standby serves no requests");
-    assert!(services.secrets().is_empty());
+    assert_eq!(services.secrets(), [] as [String; 0]);
 }
 
 #[test]
@@ -174,7 +174,7 @@ fn sends_nothing_to_a_server_that_it_cannot_trust() {
         .exits(1)
         .says("✗ tls")
         .says("not valid for name");
-    assert!(services.secrets().is_empty());
+    assert_eq!(services.secrets(), [] as [String; 0]);
 
     let (workspace, services) = start(PUBLIC_NAME, "nyc1");
     workspace.write(
@@ -193,7 +193,7 @@ fn sends_nothing_to_a_server_that_it_cannot_trust() {
         .run("smoke prod nyc1 --url http://localhost --connect-to 192.0.2.1")
         .exits(2)
         .says("without TLS");
-    assert!(services.secrets().is_empty());
+    assert_eq!(services.secrets(), [] as [String; 0]);
 }
 
 #[test]

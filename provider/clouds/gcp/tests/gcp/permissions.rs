@@ -47,7 +47,7 @@ pub(crate) fn assert_allowed(sandbox: &Sandbox) {
         .iter()
         .filter_map(permission)
         .collect();
-    assert!(!needed.is_empty());
+    assert_ne!(needed, [] as [String; 0]);
     needed.retain(|permission| !ROLE.contains(&format!("- {permission}\n")));
     assert!(
         needed.is_empty(),

@@ -260,8 +260,7 @@ pub(crate) fn format_diagnostics(diagnostics: &[tfplugin5::Diagnostic]) -> Strin
         let location = diagnostic
             .attribute
             .as_ref()
-            .map(|path| format!(" at {}", format_path(path)))
-            .unwrap_or_default();
+            .map_or_default(|path| format!(" at {}", format_path(path)));
         format!(
             "{severity}{location}: {}. {}",
             diagnostic.summary, diagnostic.detail

@@ -86,7 +86,7 @@ async fn prints_instructions_if_a_user_starts_it() {
         .await
         .unwrap();
     assert_eq!(output.status.code(), Some(1));
-    assert!(output.stdout.is_empty());
+    assert_eq!(output.stdout, [] as [u8; 0]);
     let text = String::from_utf8(output.stderr).unwrap();
     assert!(
         text.starts_with("This program is the Terraform provider `notes`."),

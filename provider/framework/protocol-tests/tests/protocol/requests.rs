@@ -25,7 +25,7 @@ async fn create_plans_have_defaults_and_unknown_computed_attributes() {
             "reader": { "bob": { "until": "never", "number": UNKNOWN } },
         }))
     );
-    assert!(planned.requires_replace.is_empty());
+    assert_eq!(planned.requires_replace, [] as [String; 0]);
 }
 
 #[tokio::test]
@@ -69,7 +69,7 @@ async fn updates_keep_unchanged_values_known() {
     assert_eq!(planned.diagnostics, "warning at tags: Tags change.");
     assert_eq!(planned.state["id"], state["id"]);
     assert_eq!(planned.state["revision"], UNKNOWN);
-    assert!(planned.requires_replace.is_empty());
+    assert_eq!(planned.requires_replace, [] as [String; 0]);
     let updated = client.apply(&state, &planned).await;
     assert_eq!(updated.diagnostics, "");
     assert_eq!(updated.state["revision"], 2);
@@ -95,12 +95,12 @@ async fn changed_attributes_replace_the_resource() {
         ["name"]
     );
     let removed = note(&json!({}));
-    assert!(
+    assert_eq!(
         client
             .plan(&state, &removed, &private)
             .await
-            .requires_replace
-            .is_empty()
+            .requires_replace,
+        [] as [String; 0]
     );
 }
 
@@ -239,7 +239,7 @@ async fn failed_creates_return_the_last_checkpoint() {
         "error at text: Failed. Requested by the test."
     );
     assert_eq!(failed.state["revision"], 1);
-    assert!(!failed.private.is_empty());
+    assert_ne!(failed.private, [] as [u8; 0]);
 }
 
 #[tokio::test]
@@ -490,7 +490,7 @@ async fn imports_existing_notes() {
     };
     assert_eq!(imported.type_name, "notes_note");
     assert_eq!(decode(imported.state.as_ref().unwrap())["text"], "text");
-    assert!(!imported.private.is_empty());
+    assert_ne!(imported.private, [] as [u8; 0]);
 
     let response = client
         .provider
@@ -498,7 +498,11 @@ async fn imports_existing_notes() {
         .await
         .unwrap()
         .into_inner();
-    assert!(response.imported_resources.is_empty());
+    assert_eq!(
+        response.imported_resources,
+        [] as [inferadb_tf_provider_protocol::tfplugin5::import_resource_state::ImportedResource;
+            0]
+    );
     assert!(format_diagnostics(&response.diagnostics).starts_with("error: Note not found."));
 }
 

@@ -180,7 +180,10 @@ mod tests {
 
     #[test]
     fn reads_the_ranges_from_the_versions_file() {
-        assert!(unsupported_addons(&version("1.35.4")).is_empty());
+        assert_eq!(
+            unsupported_addons(&version("1.35.4")),
+            [] as [(&str, std::string::String); 0]
+        );
         let names: Vec<&str> = unsupported_addons(&version("1.26.0"))
             .into_iter()
             .map(|(name, _)| name)

@@ -307,8 +307,7 @@ mod tests {
             boots_uefi: true,
         };
         missing_zones(&node, count, Some(&owned(&["a", "b", "c"])), &machine_type)
-            .map(|error| error.to_string())
-            .unwrap_or_default()
+            .map_or_default(|error| error.to_string())
     }
 
     #[test]

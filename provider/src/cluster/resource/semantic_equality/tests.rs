@@ -115,7 +115,7 @@ fn plans_the_configured_values_after_a_change() {
     let mut config = configured();
     config.config_patches = list(&["machine: {sysctls: {vm.max_map_count: 65530}}"]);
     let plan = planned(&prior, &config);
-    assert!(plan.config_patches == config.config_patches);
+    assert_eq!(plan.config_patches, config.config_patches);
     assert!(plan.talos_api_allowed_cidrs.is_null());
     assert!(
         plan.kubernetes_api_allowed_cidrs == prior.kubernetes_api_allowed_cidrs,
@@ -146,7 +146,7 @@ fn a_new_pool_does_not_get_the_patches_of_the_others() {
         .insert(0, pool("bare", 1));
     let mut plan = planned(&prior, &config);
     assert!(plan.config_patches.is_null());
-    assert!(general_pool(&mut plan).config_patches == list(&[SYSCTL]));
+    assert_eq!(general_pool(&mut plan).config_patches, list(&[SYSCTL]));
 }
 
 #[test]
@@ -179,14 +179,20 @@ fn a_larger_pool_uses_the_configured_zones() {
     let prior = imported(&[]);
     let mut config = config_for_import();
     general_pool(&mut config).zones = list(&["a", "b"]);
-    assert!(general_pool(&mut planned(&prior, &config)).zones == list(&[]));
+    assert_eq!(general_pool(&mut planned(&prior, &config)).zones, list(&[]));
     general_pool(&mut config).count = 3.into();
-    assert!(general_pool(&mut planned(&prior, &config)).zones == list(&["a", "b"]));
+    assert_eq!(
+        general_pool(&mut planned(&prior, &config)).zones,
+        list(&["a", "b"])
+    );
 }
 
 #[test]
 fn unknown_patches_are_planned_as_configured() {
     let mut config = config_for_import();
     config.config_patches = Value::Known(vec![Value::unknown()]);
-    assert!(planned(&imported(&[SYSCTL]), &config).config_patches == config.config_patches);
+    assert_eq!(
+        planned(&imported(&[SYSCTL]), &config).config_patches,
+        config.config_patches
+    );
 }

@@ -157,7 +157,7 @@ fn installs_the_release_for_the_platform_without_rust() {
             & 0o777,
         0o755
     );
-    assert!(release.cargo_calls().is_empty());
+    assert_eq!(release.cargo_calls(), [] as [String; 0]);
 }
 
 #[test]
@@ -208,8 +208,8 @@ fn a_damaged_release_or_an_outage_changes_nothing() {
     fails(&mut release.install(), "has no checksums");
     assert_eq!(release.installed(), both(b"earlier"));
     assert_eq!(names(&release.fixture.path("home")), [".local"]);
-    assert!(names(&release.fixture.path(RELEASES)).is_empty());
-    assert!(release.cargo_calls().is_empty());
+    assert_eq!(names(&release.fixture.path(RELEASES)), [] as [String; 0]);
+    assert_eq!(release.cargo_calls(), [] as [String; 0]);
 }
 
 #[test]

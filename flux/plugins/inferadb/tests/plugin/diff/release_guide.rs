@@ -198,7 +198,7 @@ fn the_commands_print_what_the_guide_shows() {
     let guide =
         fs::read_to_string(repository().join("docs/operate/rolling-out-services.md")).unwrap();
     let commands = commands(&guide);
-    assert!(!commands.is_empty());
+    assert_ne!(commands, [] as [(&str, std::vec::Vec<&str>); 0]);
     for (command, shown) in commands {
         let words: Vec<&str> = command.split(' ').collect();
         let printed = match classify(&words)

@@ -140,7 +140,10 @@ fn does_not_cache_secrets() {
         ran.out,
         ran.err
     );
-    assert!(files_containing(repo.cache(), "placeholder").is_empty());
+    assert_eq!(
+        files_containing(repo.cache(), "placeholder"),
+        [] as [std::path::PathBuf; 0]
+    );
     // Without a secret, the output is cached.
     repo.write("apps/web.yaml", &release(""));
     build(&repo, &helm, &["--vars", &secrets]);

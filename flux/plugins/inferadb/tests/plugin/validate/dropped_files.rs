@@ -136,12 +136,12 @@ fn both_remedies_for_ignored_files_work() {
     repo.write("apps/cloudbuild.yaml", CONFIG_MAP);
     assert_eq!(ignored(&repo).len(), 1);
     repo.write(".sourceignore", "!cloudbuild.yaml\n");
-    assert!(ignored(&repo).is_empty());
+    assert_eq!(ignored(&repo), [] as [String; 0]);
     assert!(repo.run(&["build"]).out.contains("kind: ConfigMap"));
 
     repo.remove(".sourceignore");
     let waiver = "flux-system, annotations: {waive.inferadb.com/ignored: for Cloud Build}}";
     let waived = APPS.replacen("flux-system}", waiver, 1);
     repo.write("clusters/one/apps.yaml", &waived);
-    assert!(ignored(&repo).is_empty());
+    assert_eq!(ignored(&repo), [] as [String; 0]);
 }

@@ -212,7 +212,7 @@ fn an_abandoned_failover_can_be_cancelled_and_skips_no_check() {
         .hides(&["deletes"]);
 
     world.kill_before("Commit", &promote);
-    assert!(world.writers().is_empty());
+    assert_eq!(world.writers(), [] as [usize; 0]);
     let refusal = world.run("replicate production --yes").exits(2);
     world
         .follow(&refusal, "--yes")

@@ -77,7 +77,7 @@ fn a_deleted_standby_leaves_the_other_one_and_the_backup_running() {
 
     destroy(world, SFO1, "").exits(0);
     world.pass(1);
-    assert!(standbys(world, NYC1).is_empty());
+    assert_eq!(standbys(world, NYC1), [] as [usize; 0]);
     // Otherwise, the gate would wait for it after each outage.
     assert!(!world.databases().sites[NYC1].has("standby"));
     assert_eq!(backups(world), before);
@@ -171,7 +171,7 @@ fn a_lost_standby_goes_once_a_person_says_so() {
         .exits(0)
         .says("prod-lon1 does not answer")
         .says("The replication to prod-sfo1 ends too");
-    assert!(standbys(world, NYC1).is_empty());
+    assert_eq!(standbys(world, NYC1), [] as [usize; 0]);
     world.run("replicate production sfo1 --yes").exits(0);
     assert_eq!(standbys(world, NYC1), [SFO1]);
 }
@@ -182,7 +182,7 @@ fn the_replication_to_a_region_that_is_already_gone_ends_too() {
     delete_by_hand(world, SFO1);
     world.fork.workspace.install("terraform", TERRAFORM);
     world.run(&destroy_command(SFO1)).exits(0);
-    assert!(standbys(world, NYC1).is_empty());
+    assert_eq!(standbys(world, NYC1), [] as [usize; 0]);
 }
 
 #[test]

@@ -137,7 +137,7 @@ fn ends_without_its_terminal() {
         .run(&restore())
         .exits(2)
         .says("no progress for 1s: 0/1 blocks");
-    assert!(world.writers().is_empty());
+    assert_eq!(world.writers(), [] as [usize; 0]);
     world.databases().sites[NYC1].is_stalled = false;
     world.databases().catch_up();
     world.pass(1);

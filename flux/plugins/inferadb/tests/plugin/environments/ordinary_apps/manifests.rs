@@ -28,7 +28,7 @@ fn an_image_keeps_its_own_user() {
         pod["containers"][0]["readinessProbe"]["httpGet"]["httpHeaders"],
         json!([{ "name": "Host", "value": "www.example.com" }])
     );
-    assert!(objects.of_kind("Canary").is_empty());
+    assert_eq!(objects.of_kind("Canary"), [] as [&serde_json::Value; 0]);
 
     user.init("qa --set apps.site.pod_security=restricted");
     user.finds("If the image needs root, set `apps.site.pod_security` to `baseline`");

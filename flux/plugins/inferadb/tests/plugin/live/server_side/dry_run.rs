@@ -122,8 +122,7 @@ pub(crate) fn name(object: &Value) -> String {
         .unwrap_or_default();
     let namespace = metadata["namespace"]
         .as_str()
-        .map(|namespace| format!("{namespace}/"))
-        .unwrap_or_default();
+        .map_or_default(|namespace| format!("{namespace}/"));
     format!(
         "{} {namespace}{name}",
         object["kind"].as_str().unwrap_or_default()

@@ -130,9 +130,12 @@ fn warns_without_strict_and_both_remedies_work() {
     assert_eq!(repo.run(&["validate"]).code, 0);
 
     repo.write("bootstrap.yaml", vars);
-    assert!(messages(&repo, "warnings", &["--vars=bootstrap.yaml"]).is_empty());
+    assert_eq!(
+        messages(&repo, "warnings", &["--vars=bootstrap.yaml"]),
+        [] as [String; 0]
+    );
     let moved = write(&fleet((VARIABLES, &[]), ("", &[vars]), None));
-    assert!(messages(&moved, "warnings", &[]).is_empty());
+    assert_eq!(messages(&moved, "warnings", &[]), [] as [String; 0]);
 }
 
 #[test]
