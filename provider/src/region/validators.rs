@@ -164,7 +164,7 @@ pub(super) fn dns_record(record: &str) -> Validation {
             "`{record}` ends with a dot. Use the name in the zone, such as `api`."
         ));
     }
-    domain(record.strip_prefix("*.").unwrap_or(record))
+    domain(record.trim_prefix("*."))
 }
 
 fn domain(name: &str) -> Validation {

@@ -154,7 +154,7 @@ impl KubernetesVersion {
 
 impl Version {
     fn parse(text: &str) -> Option<Self> {
-        let text = text.strip_prefix('v').unwrap_or(text);
+        let text = text.trim_prefix('v');
         let (numbers, pre_release) = match text.split_once('-') {
             Some((_, "")) => return None,
             Some((numbers, rest)) => (numbers, rest),

@@ -32,7 +32,7 @@ impl Contents {
             };
             let indent = " ".repeat(line.len() - line.trim_start().len() + 2);
             for page in links::paths(&index, &read(&index)?) {
-                let folder = page.strip_suffix("/README.md").unwrap_or(&page);
+                let folder = page.trim_suffix("/README.md");
                 let is_beside = links::folders(folder) == links::folders(&index);
                 if is_beside && docs.contains(&page) && page != SUMMARY && !pages.contains(&page) {
                     let text = read(&page)?;

@@ -117,7 +117,7 @@ pub(crate) fn run(shell: &Shell, Args { component, version }: Args) -> Result<()
 }
 
 fn parse(text: &str) -> Result<Version> {
-    match Version::parse(text.strip_prefix('v').unwrap_or(text)) {
+    match Version::parse(text.trim_prefix('v')) {
         // The tag of an image cannot have the `+` of build metadata.
         Ok(version) if version.build.is_empty() => Ok(version),
         _ => bail!(

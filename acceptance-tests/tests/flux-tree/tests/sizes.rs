@@ -223,7 +223,7 @@ fn processes_reach_their_own_memory_limit_before_that_of_the_container() {
             "inferadb-fdb",
         )["spec"]["processes"]["general"];
         let own = list(&general["customParameters"])
-            .find_map(|it| it.as_str()?.strip_prefix("memory=")?.strip_suffix('B'));
+            .find_map(|it| it.as_str()?.strip_circumfix("memory=", 'B'));
         let limit =
             &general["podTemplate"]["spec"]["containers"][0]["resources"]["limits"]["memory"];
         assert!(

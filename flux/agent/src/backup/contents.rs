@@ -110,7 +110,7 @@ impl<'a> Backup<'a> {
     }
 
     pub(super) fn path<'f>(&self, file: &'f Original) -> &'f str {
-        file.key.strip_prefix(&self.key("")).unwrap_or(&file.key)
+        file.key.trim_prefix(&self.key(""))
     }
 
     pub(super) fn index_key(&self) -> String {

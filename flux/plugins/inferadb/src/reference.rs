@@ -88,7 +88,7 @@ fn section(command: &Command) -> String {
         let examples = help.strip_prefix("Examples:\n").unwrap();
         section += "\n```sh\n";
         for line in examples.lines() {
-            writeln!(section, "{}", line.strip_prefix("  ").unwrap_or(line)).unwrap();
+            writeln!(section, "{}", line.trim_prefix("  ")).unwrap();
         }
         section += "```\n";
     }

@@ -51,7 +51,7 @@ pub(crate) fn replaced(container: &str) -> String {
 
 /// Returns the name of a machine's current container, given that of the current or previous one.
 pub(crate) fn without_replaced_suffix(container: &str) -> &str {
-    container.strip_suffix(REPLACED_SUFFIX).unwrap_or(container)
+    container.trim_suffix(REPLACED_SUFFIX)
 }
 
 /// Returns the name of the volume for a path in a machine's container.

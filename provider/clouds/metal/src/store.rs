@@ -123,7 +123,7 @@ impl Store {
         let objects = self.bucket.list(&folder).await?;
         let ids = objects
             .iter()
-            .filter_map(|it| it.key.strip_prefix(&folder)?.strip_suffix(".json"));
+            .filter_map(|it| it.key.strip_circumfix(&folder, ".json"));
         let reads: Vec<_> = ids.map(|id| self.read(id)).collect();
         Ok(try_join_all(reads).await?.into_iter().flatten().collect())
     }

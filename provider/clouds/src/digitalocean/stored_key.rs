@@ -49,7 +49,7 @@ impl StoredKey {
         let [id, secret] = SPACES_VARIABLES.map(|name| {
             let start = format!("export {name}='");
             let mut lines = text.lines();
-            let value = lines.find_map(|line| line.strip_prefix(&start)?.strip_suffix('\''));
+            let value = lines.find_map(|line| line.strip_circumfix(&start, '\''));
             value.ok_or_else(|| invalid(&format!("it has no `{name}`")))
         });
         Ok(Some(Self {

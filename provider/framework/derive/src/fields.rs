@@ -99,7 +99,7 @@ pub(crate) fn doc_comment(attributes: &[Attribute]) -> String {
         })
         .flat_map(|text| {
             text.split('\n')
-                .map(|line| line.strip_prefix(' ').unwrap_or(line).to_owned())
+                .map(|line| line.trim_prefix(' ').to_owned())
                 .collect::<Vec<_>>()
         })
         .collect();

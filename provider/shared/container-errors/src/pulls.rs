@@ -75,7 +75,7 @@ impl PullError {
     pub fn new(image: &str, error: &str) -> Self {
         let name = format!("{image}: ");
         let wrappers = WRAPPERS.into_iter().chain([name.as_str()]);
-        let error = wrappers.fold(error, |rest, it| rest.strip_prefix(it).unwrap_or(rest));
+        let error = wrappers.fold(error, |rest, it| rest.trim_prefix(it));
         Self {
             image: image.to_owned(),
             error: error.trim().to_owned(),

@@ -20,7 +20,7 @@ const FRACTION_DIGITS: usize = 18;
 
 /// Returns the nanoseconds of a duration such as `1h30m` or `-1.5s`. `None` if Go rejects the text.
 pub fn nanoseconds(text: &str) -> Option<i64> {
-    let mut rest = text.strip_prefix(['+', '-']).unwrap_or(text);
+    let mut rest = text.trim_prefix(['+', '-']);
     if rest == "0" {
         return Some(0);
     }

@@ -179,7 +179,7 @@ pub(super) fn write_private(path: &Path, text: &str) -> io::Result<()> {
 fn create_folder(file: &Path) -> io::Result<&Path> {
     let folder = file
         .parent()
-        .filter(|folder| !folder.as_os_str().is_empty())
+        .filter(|folder| !folder.is_empty())
         .unwrap_or(Path::new("."));
     DirBuilder::new()
         .recursive(true)

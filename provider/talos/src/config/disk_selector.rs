@@ -217,9 +217,7 @@ fn glob(pattern: &str, text: &str) -> bool {
         return pattern == text;
     };
     let (middle, suffix) = rest.rsplit_once('*').unwrap_or(("", rest));
-    let inner = text
-        .strip_prefix(prefix)
-        .and_then(|it| it.strip_suffix(suffix));
+    let inner = text.strip_circumfix(prefix, suffix);
     let mut parts = middle.split('*');
     let left = inner.and_then(|it| parts.try_fold(it, |it, part| Some(it.split_once(part)?.1)));
     left.is_some()

@@ -126,7 +126,7 @@ pub(crate) fn bytes(text: &str) -> Option<f64> {
     let (number, unit) = text.split_at(unit_at);
     let number: f64 = number.replace(',', "").parse().ok()?;
     let unit = unit.trim().to_ascii_lowercase();
-    let prefix = unit.strip_suffix('b').unwrap_or(&unit);
+    let prefix = unit.trim_suffix('b');
     if prefix.is_empty() {
         return Some(number);
     }

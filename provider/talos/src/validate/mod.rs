@@ -165,7 +165,7 @@ fn endpoint(url: &str) -> Result<(), String> {
 
 /// Checks an IP address or CIDR block. A leading `!` excludes it.
 fn subnet(text: &str) -> Result<(), String> {
-    let text = text.strip_prefix('!').unwrap_or(text);
+    let text = text.trim_prefix('!');
     if text.parse::<ipnet::IpNet>().is_ok() || text.parse::<std::net::IpAddr>().is_ok() {
         return Ok(());
     }

@@ -99,7 +99,7 @@ pub fn worker_label(key: &str) -> Result<(), String> {
 /// Returns whether this is a domain such as `cluster.local`.
 pub(super) fn is_domain(name: &str) -> bool {
     // Like Talos, accept one `.` or `_` at the end.
-    let name = name.strip_suffix(['.', '_']).unwrap_or(name);
+    let name = name.trim_suffix(['.', '_']);
     let label = |label: &str| {
         (1..=63).contains(&label.len())
             && !label.starts_with('-')

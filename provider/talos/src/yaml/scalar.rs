@@ -30,7 +30,7 @@ pub(crate) fn parse_bool_field(scalar: &Scalar) -> Option<bool> {
 
 /// Returns whether the text is an integer: decimal, `0x`, `0o` or `0b`, with optional underscores.
 pub(crate) fn is_integer(text: &str) -> bool {
-    let digits = text.strip_prefix(['-', '+']).unwrap_or(text);
+    let digits = text.trim_prefix(['-', '+']);
     let (digits, radix) = match digits.get(..2) {
         Some("0x") => (&digits[2..], 16),
         Some("0o") => (&digits[2..], 8),
@@ -47,7 +47,7 @@ pub(crate) fn is_number(text: &str) -> bool {
 }
 
 fn is_float(text: &str) -> bool {
-    let unsigned = text.strip_prefix(['-', '+']).unwrap_or(text);
+    let unsigned = text.trim_prefix(['-', '+']);
     if matches!(unsigned, ".inf" | ".Inf" | ".INF") || matches!(text, ".nan" | ".NaN" | ".NAN") {
         return true;
     }

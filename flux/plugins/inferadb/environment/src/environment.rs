@@ -144,7 +144,7 @@ impl Environment {
     pub(crate) fn names_in(tree: &Tree) -> Vec<&str> {
         tree.files_below("environments")
             .into_iter()
-            .filter_map(|path| path.strip_prefix("environments/")?.strip_suffix(".yaml"))
+            .filter_map(|path| path.strip_circumfix("environments/", ".yaml"))
             .filter(|name| !name.contains(['/', '.']))
             .collect()
     }

@@ -40,7 +40,7 @@ fn installed() -> Vec<Installed> {
 
 /// Returns the installed release with a version, a commit, or the start of a commit.
 pub(crate) fn find(name: &str) -> Result<Release> {
-    let name = name.strip_prefix('v').unwrap_or(name);
+    let name = name.trim_prefix('v');
     let mut matches = installed();
     matches.retain(|Installed { release, .. }| {
         let is_abbreviation = name.len() >= MIN_ABBREVIATION && release.commit.starts_with(name);

@@ -57,7 +57,7 @@ pub(super) fn name(set: &ResourceRecordSet) -> String {
 pub(super) fn address(set: &ResourceRecordSet) -> String {
     if let Some(alias) = set.alias_target() {
         let name = normalize_domain(alias.dns_name());
-        return name.strip_prefix("dualstack.").unwrap_or(&name).to_owned();
+        return name.trim_prefix("dualstack.").to_owned();
     }
     let values = set.resource_records().iter().map(ResourceRecord::value);
     values.collect::<Vec<_>>().join(", ")

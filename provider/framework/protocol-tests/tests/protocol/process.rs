@@ -274,8 +274,7 @@ async fn debug_mode_works_without_tls_and_survives_interrupts_and_disconnects() 
     let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();
     let line = lines.next_line().await.unwrap().unwrap();
     let config = line
-        .strip_prefix("TF_REATTACH_PROVIDERS='")
-        .and_then(|rest| rest.strip_suffix('\''))
+        .strip_circumfix("TF_REATTACH_PROVIDERS='", '\'')
         .unwrap();
     let config: Json = serde_json::from_str(config).unwrap();
     let config = &config["example.com/test/notes"];

@@ -204,7 +204,7 @@ fn image(
     let formats = [("aws-", ".raw.xz"), ("gcp-", ".raw.tar.gz")];
     let architecture = formats
         .iter()
-        .find_map(|(platform, format)| file.strip_prefix(platform)?.strip_suffix(format));
+        .find_map(|(platform, format)| file.strip_circumfix(platform, format));
     match architecture.filter(|architecture| ["amd64", "arm64"].contains(architecture)) {
         Some(architecture) => Ok(Disk::new(version, schematic, architecture, size)),
         None => Err((

@@ -204,7 +204,7 @@ fn target(path: &str) -> Target {
         "/version" | "/version/" => return Target::Version,
         _ => {}
     }
-    if let Some(document) = discovery::document(path.strip_suffix('/').unwrap_or(path)) {
+    if let Some(document) = discovery::document(path.trim_suffix('/')) {
         return Target::Document(document);
     }
     let group_version = |resource: &Resource| match resource.group() {

@@ -341,7 +341,7 @@ fn host_and_repository(git_url: &str) -> Option<(&str, &str)> {
         host => host,
     };
     let path = path.trim_end_matches('/');
-    Some((host, path.strip_suffix(".git").unwrap_or(path)))
+    Some((host, path.trim_suffix(".git")))
 }
 
 #[cfg(test)]

@@ -171,7 +171,7 @@ fn find<'c>(
                 let message = error.to_string();
                 // Findings start with the location already.
                 let prefix = format!("{}:{}: ", location.file, location.line);
-                let lines = message.strip_prefix(&prefix).unwrap_or(&message).lines();
+                let lines = message.trim_prefix(&prefix).lines();
                 let message = lines.map(str::trim).collect::<Vec<_>>().join(" ");
                 let violation = Violation::of_applier(cluster, applier, location, message);
                 // The root is never skipped, but what it lacks is no more a mistake than elsewhere.

@@ -42,7 +42,7 @@ pub(super) fn highest<'v>(
 /// Returns the numbers before the first wildcard, and the prerelease. Tags have `_` for `+`.
 fn split(text: &str) -> Option<(Vec<u64>, &str)> {
     let is_valid = |c: char| c.is_ascii_alphanumeric() || ".-+_*".contains(c);
-    let version = text.strip_prefix('v').unwrap_or(text);
+    let version = text.trim_prefix('v');
     let version = version.split(['+', '_']).next()?;
     let (core, prerelease) = version.split_once('-').unwrap_or((version, ""));
     let is_wildcard = |part: &&str| matches!(*part, "x" | "X" | "*");

@@ -42,7 +42,7 @@ fn is_label(text: &str) -> bool {
 /// Returns whether a text is a version of Kubernetes or of a program, such as `1.36`, `v1.36.0` or
 /// `v4.2.4-rc.1+g123`.
 pub(crate) fn is_version(text: &str) -> bool {
-    let text = text.strip_prefix('v').unwrap_or(text);
+    let text = text.trim_prefix('v');
     let end = text.find(['-', '+']).unwrap_or(text.len());
     let numbers: Vec<&str> = text[..end].split('.').collect();
     let is_number = |text: &&str| {

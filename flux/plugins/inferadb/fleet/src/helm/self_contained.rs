@@ -40,9 +40,7 @@ fn rewrite_file(path: &str, content: Vec<u8>, depth: usize) -> Result<Vec<u8>> {
     // Some file systems ignore the case.
     let name = path.to_uppercase().to_lowercase();
     if name.contains("values.schema.json") {
-        let text = content
-            .strip_prefix("\u{feff}".as_bytes())
-            .unwrap_or(&content);
+        let text = content.trim_prefix("\u{feff}".as_bytes());
         let mut schema: Value =
             serde_json::from_slice(text).map_err(|_| refuse("is not valid JSON"))?;
         // References within the schema work without its ID.

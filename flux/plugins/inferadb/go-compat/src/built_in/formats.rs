@@ -35,7 +35,7 @@ impl Format {
             Format::DnsLabel => text.len() <= 63 && is_dns_part(text),
             Format::DnsSubdomain => text.len() <= 253 && text.split('.').all(is_dns_part),
             Format::Host => {
-                let domain = text.strip_prefix("*.").unwrap_or(text);
+                let domain = text.trim_prefix("*.");
                 text.len() <= 253 && Format::DnsSubdomain.matches(domain)
             }
             Format::QualifiedName => match text.split_once('/') {

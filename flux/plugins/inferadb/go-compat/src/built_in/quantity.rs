@@ -10,7 +10,7 @@ pub fn parse_quantity(value: &Value) -> Option<f64> {
     if text.is_empty() {
         return None;
     }
-    let unsigned = text.strip_prefix(['+', '-']).unwrap_or(text);
+    let unsigned = text.trim_prefix(['+', '-']);
     let suffix = unsigned.trim_start_matches(|c: char| c.is_ascii_digit() || c == '.');
     let digits = unsigned.strip_suffix(suffix)?;
     let (exponent, binary_power) = match suffix {

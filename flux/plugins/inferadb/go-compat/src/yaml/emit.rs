@@ -94,7 +94,7 @@ fn text(out: &mut String, value: &str, block: Option<usize>) {
             1 => "|",
             _ => "|+",
         });
-        for line in value.strip_suffix('\n').unwrap_or(value).split('\n') {
+        for line in value.trim_suffix('\n').split('\n') {
             out.push('\n');
             if !line.is_empty() {
                 indent(out, depth);

@@ -200,7 +200,7 @@ pub(super) async fn forget(cluster: &Cluster) {
 /// kubectl reads all files in `KUBECONFIG`, and the first one wins.
 fn kubeconfig_file(chosen: Option<&Path>) -> Result<PathBuf> {
     let list = std::env::var_os("KUBECONFIG").unwrap_or_default();
-    let first = std::env::split_paths(&list).find(|path| !path.as_os_str().is_empty());
+    let first = std::env::split_paths(&list).find(|path| !path.is_empty());
     or_in_home(chosen.map(Path::to_owned).or(first), ".kube/config")
 }
 

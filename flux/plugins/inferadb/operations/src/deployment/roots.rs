@@ -72,10 +72,7 @@ impl Deployment {
         for terraform in roots {
             if !terraform.is_locked().await? {
                 let folder = terraform.folder();
-                let folder = folder
-                    .strip_prefix(&self.fleet.root)
-                    .unwrap_or(folder)
-                    .display();
+                let folder = folder.trim_prefix(&self.fleet.root).display();
                 let _step = Step::start(format!("Locking the providers of {folder}"));
                 terraform.init(false).await?;
                 // Providers that a developer overrides are not locked.

@@ -56,9 +56,7 @@ impl Workspace {
 
     /// Returns where [`Workspace::copy_without_backends`] puts a folder of the repository.
     pub(crate) fn in_copy(&self, folder: &Path) -> PathBuf {
-        self.path
-            .join("local")
-            .join(folder.strip_prefix(&self.root).unwrap_or(folder))
+        self.path.join("local").join(folder.trim_prefix(&self.root))
     }
 
     /// Copies a root module and what it reads, without the backend, whose bucket does not exist

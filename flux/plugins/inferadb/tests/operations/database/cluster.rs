@@ -224,9 +224,7 @@ impl Cluster {
 
 impl FakeApi for Cluster {
     fn admit(&self, _token: &str) -> Result<(), Refusal> {
-        self.is_reachable()
-            .then_some(())
-            .ok_or(Refusal::Unreachable)
+        self.is_reachable().ok_or(Refusal::Unreachable)
     }
 
     fn items(&self, path: &str, selector: Option<&str>) -> Option<Vec<Value>> {

@@ -100,7 +100,6 @@ fn reconcile_source(cluster: &Cluster, name: &str, url: &str, request: &str) -> 
         let source = source();
         let has_result = source.is_ready() || source.condition("FetchFailed").is_some();
         (has_result && source.text("/status/lastHandledReconcileAt") == Some(request))
-            .then_some(())
             .ok_or(source.0["status"].to_string())
     });
     source()

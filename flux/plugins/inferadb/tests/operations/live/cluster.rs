@@ -137,7 +137,7 @@ impl Cluster {
                     .is_some()
             };
             wait_until("a CRD is served", || {
-                is_served().then_some(()).ok_or(kind.name.to_owned())
+                is_served().ok_or(kind.name.to_owned())
             });
         }
     }
@@ -358,7 +358,7 @@ impl Cluster {
         // The API server repeats the last result of this check for a second.
         let has_noticed = || self.runtime.block_on(self.api.read("/readyz")).is_err();
         wait_until("the API server misses etcd", || {
-            has_noticed().then_some(()).ok_or("it is ready".to_owned())
+            has_noticed().ok_or("it is ready".to_owned())
         });
         let result = test();
         self.workspace.shell(&format!("kill -CONT {id}"));

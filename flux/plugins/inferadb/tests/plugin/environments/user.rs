@@ -207,7 +207,7 @@ impl User {
         let folder = format!("patches/{environment}/");
         let files = self.files().into_keys();
         let patches = files.filter_map(|path| {
-            let layer = path.strip_prefix(&folder)?.strip_suffix(".yaml")?;
+            let layer = path.strip_circumfix(&folder, ".yaml")?;
             (!layer.contains('/')).then(|| (layer.to_owned(), self.yaml(&path)))
         });
         let patches: Value = patches.collect();

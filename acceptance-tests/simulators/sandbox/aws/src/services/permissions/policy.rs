@@ -42,7 +42,7 @@ impl Permission {
     /// Returns the value of a policy variable, such as `${aws:PrincipalAccount}`, or any other
     /// text as it is. Returns `None` for a variable that the sandbox does not know.
     fn substitute<'t>(&'t self, text: &'t str) -> Option<&'t str> {
-        match text.strip_prefix("${").and_then(|it| it.strip_suffix('}')) {
+        match text.strip_circumfix("${", '}') {
             Some(key) => self.context.get(key)?.first().map(String::as_str),
             None => Some(text),
         }

@@ -280,12 +280,9 @@ fn includes(labels: &Labels, example: &Labels) -> bool {
 
 /// Returns `{KEY=VALUE,…}`.
 fn describe(labels: &Labels) -> String {
-    let pairs = labels.iter().map(|(key, value)| {
-        format!(
-            "{}={value}",
-            key.strip_prefix(NAMESPACE_LABEL).unwrap_or(key)
-        )
-    });
+    let pairs = labels
+        .iter()
+        .map(|(key, value)| format!("{}={value}", key.trim_prefix(NAMESPACE_LABEL)));
     format!("{{{}}}", pairs.collect::<Vec<_>>().join(","))
 }
 

@@ -96,7 +96,7 @@ impl JsonSchemas {
                 names.sort();
                 let kinds = names
                     .iter()
-                    .filter_map(|name| name.strip_prefix(prefix)?.strip_suffix(suffix));
+                    .filter_map(|name| name.strip_circumfix(prefix, suffix));
                 kinds
                     .into_iter()
                     .find(|known| is_misspelled(object.kind(), known))

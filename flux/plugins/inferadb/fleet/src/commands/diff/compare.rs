@@ -385,8 +385,7 @@ fn add_failure(
         _ => format!("needs remote files in {side}, so it cannot be compared"),
     };
     let reason = error
-        .strip_prefix(&subject)
-        .unwrap_or(&error)
+        .trim_prefix(&subject)
         .trim_start_matches([':', ' '])
         .to_owned();
     let failure = Some(Failure { side, error });

@@ -29,7 +29,7 @@ fn draw_node(out: &mut String, graph: &Graph, node: &Node, branch: &str, indent:
         let names = node
             .depends_on
             .iter()
-            .map(|id| id.strip_prefix(node.kind).unwrap_or(id).trim());
+            .map(|id| id.trim_prefix(node.kind).trim());
         let _ = write!(out, ", depends on {}", names.collect::<Vec<_>>().join(", "));
     }
     out.push('\n');

@@ -18,7 +18,7 @@ pub(super) fn parse(output: &str) -> Result<Vec<Document>> {
     let mut documents = Vec::new();
     for text in output.split_inclusive("\n---\n") {
         // Keeps the line breaks before the separator, which may belong to a block scalar.
-        let text = text.strip_suffix("---\n").unwrap_or(text).to_owned();
+        let text = text.trim_suffix("---\n").to_owned();
         let node = yaml::parse_one(&text).map_err(|source| Error::Yaml {
             path: "kustomize's output".to_owned(),
             source,

@@ -175,7 +175,7 @@ fn is_yaml(path: &str) -> bool {
 }
 
 fn relative(folder: &str, path: &str) -> String {
-    let rest = path.strip_prefix(folder).unwrap_or(path);
+    let rest = path.trim_prefix(folder);
     format!("./{}", rest.trim_start_matches('/'))
 }
 
@@ -234,8 +234,5 @@ fn is_local_relative(path: &str) -> bool {
         .iter()
         .any(|prefix| lower.starts_with(prefix) && lower.len() > prefix.len())
         && !path.starts_with('/')
-        && !lower
-            .strip_prefix("file://")
-            .unwrap_or(&lower)
-            .starts_with('/')
+        && !lower.trim_prefix("file://").starts_with('/')
 }

@@ -159,7 +159,7 @@ impl Base {
     /// <https://github.com/kubernetes-sigs/kustomize/blob/master/examples/remoteBuild.md>
     fn parse(reference: &str) -> Option<Self> {
         let (location, query) = reference.split_once('?').unwrap_or((reference, ""));
-        let location = location.strip_prefix("git::").unwrap_or(location);
+        let location = location.trim_prefix("git::");
         let url = if location.contains("://") {
             https_url(location)?
         } else {

@@ -88,10 +88,7 @@ fn of_bucket(objects: &Tree, selection: &Selection) -> Result<Tree> {
 fn sparse_checkout(revision: &Tree, paths: &[String]) -> Result<Tree> {
     // go-git compares the start of each path, so `app` selects `apps` too, and `/app` selects
     // nothing.
-    let prefixes: Vec<&str> = paths
-        .iter()
-        .map(|path| path.strip_prefix("./").unwrap_or(path))
-        .collect();
+    let prefixes: Vec<&str> = paths.iter().map(|path| path.trim_prefix("./")).collect();
     let tree = filter(revision, |file| {
         prefixes.iter().any(|prefix| file.starts_with(prefix))
     });

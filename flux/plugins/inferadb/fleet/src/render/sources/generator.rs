@@ -134,8 +134,7 @@ fn capture<'p>(pattern: &'p str, folder: &str) -> Option<BTreeMap<&'p str, Strin
             None => return None,
             Some((before, (variable, after))) => {
                 let value = name
-                    .strip_prefix(before)?
-                    .strip_suffix(after)
+                    .strip_circumfix(before, after)
                     .filter(|value| !value.is_empty())?;
                 captures.insert(variable, value.to_owned());
             }

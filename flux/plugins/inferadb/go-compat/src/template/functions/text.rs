@@ -39,12 +39,8 @@ pub(super) fn call(name: &str, arguments: &[Value]) -> Option<Result<Value>> {
         ("trimAll" | "trimall", [Text(cut), Text(value)]) => {
             text(value.trim_matches(|letter| cut.contains(letter)))
         }
-        ("trimSuffix", [Text(suffix), Text(value)]) => {
-            text(value.strip_suffix(suffix.as_str()).unwrap_or(value))
-        }
-        ("trimPrefix", [Text(prefix), Text(value)]) => {
-            text(value.strip_prefix(prefix.as_str()).unwrap_or(value))
-        }
+        ("trimSuffix", [Text(suffix), Text(value)]) => text(value.trim_suffix(suffix.as_str())),
+        ("trimPrefix", [Text(prefix), Text(value)]) => text(value.trim_prefix(prefix.as_str())),
         ("contains", [Text(part), Text(value)]) => Ok(Bool(value.contains(part.as_str()))),
         ("hasPrefix", [Text(prefix), Text(value)]) => Ok(Bool(value.starts_with(prefix.as_str()))),
         ("hasSuffix", [Text(suffix), Text(value)]) => Ok(Bool(value.ends_with(suffix.as_str()))),

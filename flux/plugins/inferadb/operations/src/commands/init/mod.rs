@@ -189,7 +189,7 @@ async fn confirm_deletions(
     let roots = format!("terraform/environments/{name}/");
     for region in obsolete
         .iter()
-        .filter_map(|path| path.strip_prefix(&roots)?.strip_suffix("/main.tf"))
+        .filter_map(|path| path.strip_circumfix(&roots, "/main.tf"))
     {
         print_warning(&format!(
             "`{region}` is no longer in `regions`, but that destroys nothing. If the region still \

@@ -30,7 +30,7 @@ impl Archive {
         let failed = |error| Error::file("write", path, error);
         let folder = path
             .parent()
-            .filter(|folder| !folder.as_os_str().is_empty())
+            .filter(|folder| !folder.is_empty())
             .unwrap_or(Path::new("."));
         let temporary = tempfile::tempdir_in(folder).map_err(failed)?;
         let file = NamedTempFile::new_in(&temporary).map_err(failed)?;

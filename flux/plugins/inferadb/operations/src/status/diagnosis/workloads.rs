@@ -93,7 +93,7 @@ fn workload_of(pod: &Object, nodes: &[Object]) -> String {
         // to the names of its Jobs.
         Some("ReplicaSet") => {
             let hash = pod.label("pod-template-hash").unwrap_or_default();
-            owner.strip_suffix(hash).unwrap_or(owner).to_owned()
+            owner.trim_suffix(hash).to_owned()
         }
         Some("Job") => owner.trim_end_matches(char::is_numeric).to_owned(),
         Some("Node") => nodes

@@ -197,9 +197,7 @@ fn retry(api: &Api, state: &State, round: usize) {
     for path in &paths {
         wait_until("a Kustomization is reconciled", || {
             let one = api.get(path).body;
-            (one["status"]["lastHandledReconcileAt"] == request)
-                .then_some(())
-                .ok_or(one.to_string())
+            (one["status"]["lastHandledReconcileAt"] == request).ok_or(one.to_string())
         });
     }
 }

@@ -114,11 +114,9 @@ fn amount_of(balance: &str) -> i64 {
 }
 
 fn pairs(output: &str) -> impl Iterator<Item = (&str, &str)> {
-    output.lines().filter_map(|line| {
-        line.strip_prefix('`')?
-            .strip_suffix('\'')?
-            .split_once("' is `")
-    })
+    output
+        .lines()
+        .filter_map(|line| line.strip_circumfix('`', '\'')?.split_once("' is `"))
 }
 
 /// Returns the writers' keys that a database has with the right value. Checks the bank's total.
