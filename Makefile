@@ -80,7 +80,7 @@ test-vms: ## Test encryption, a firewall, an upgrade and a rollback on real Talo
 
 fuzz: ## Fuzz the parsers, each for ten CPU minutes; needs Linux (TARGET=yaml, CPU_SECONDS=60)
 	@$(call require,cargo,Rust: https://rustup.rs)$(call require,c++,a C++ compiler such as GCC or Clang)
-	@acceptance-tests/tests/fuzz/run $(or $(CPU_SECONDS),600) $(TARGET)
+	@acceptance-tests/fuzz/run $(or $(CPU_SECONDS),600) $(TARGET)
 
 # The sandbox uses all of 127.0.0.0/8, and /proc.
 linux:
@@ -141,8 +141,8 @@ release: licenses ## Package both programs for this platform, the modules and th
 
 agent-image: ## Build the image of the database's agent with Docker, and push it (REPOSITORY=ghcr.io/example/fdb-agent, ARCHITECTURE=amd64)
 	$(if $(REPOSITORY),,$(error Set REPOSITORY, such as ghcr.io/example/fdb-agent))
-	xtask/scripts/image.sh build flux/agent
-	xtask/scripts/image.sh push flux/agent $(REPOSITORY):$(or $(TAG),$$(git rev-parse HEAD))
+	xtask/scripts/image.sh build flux/plugins/agent
+	xtask/scripts/image.sh push flux/plugins/agent $(REPOSITORY):$(or $(TAG),$$(git rev-parse HEAD))
 
 licenses: ## Write the licenses of the linked crates to .build/licenses.yaml
 	$(CHECKED_CARGO) install --quiet --locked --debug --root .build/packages/licenses cargo-bundle-licenses@5.0.0

@@ -375,4 +375,4 @@ kwok:
 
 moto:
   preferred: 5.2.7
-  source: acceptance-tests/simulators/sandbox/aws/moto/requirements.txt installs it
+  source: acceptance-tests/simulators/sandbox-aws/moto/requirements.txt installs it

@@ -31,7 +31,7 @@ updates:
     schedule: { interval: weekly }
     cooldown: { default-days: 7 }
   - package-ecosystem: pip
-    directory: /acceptance-tests/simulators/sandbox/aws/moto
+    directory: /acceptance-tests/simulators/sandbox-aws/moto
     schedule: { interval: weekly }
     cooldown: { default-days: 7 }
   - package-ecosystem: terraform

@@ -183,7 +183,7 @@ build() {
   options+=(--bin "$plugin" --bin "$provider" --no-default-features)
   clouds=$(list_clouds)
   for cloud in $clouds; do
-    [ -f "provider/clouds/$cloud/Cargo.toml" ] || fail "\`$cloud\` is not a cloud. Use aws, digitalocean, docker or gcp."
+    [ -f "provider/clouds-$cloud/Cargo.toml" ] || fail "\`$cloud\` is not a cloud. Use aws, digitalocean, docker or gcp."
     options+=(--features "$provider/$cloud")
   done
   echo "The provider will support: ${clouds// /, }. To add a cloud, set CLOUDS." >&2

@@ -19,7 +19,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - run: xtask/scripts/image.sh build flux/agent
+      - run: xtask/scripts/image.sh build flux/plugins/agent
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: ${{ matrix.runner }}
@@ -45,4 +45,4 @@ jobs:
       - run: printenv TOKEN | docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin
         env:
           TOKEN: ${{ github.token }}
-      - run: xtask/scripts/image.sh push flux/agent "ghcr.io/${GITHUB_REPOSITORY,,}/fdb-agent:"{"$GITHUB_SHA","${GITHUB_REF_NAME#v}"}
+      - run: xtask/scripts/image.sh push flux/plugins/agent "ghcr.io/${GITHUB_REPOSITORY,,}/fdb-agent:"{"$GITHUB_SHA","${GITHUB_REF_NAME#v}"}

@@ -1,5 +1,5 @@
 # The intended differences between a frozen repository and the same repository after today's `upgrade` and `apply`. The tests in
-# flux/plugins/inferadb/tests/plugin/stored fail for any other difference, and for a line that no longer occurs.
+# flux/plugins/flux-inferadb/tests/plugin/stored fail for any other difference, and for a line that no longer occurs.
 format-1/dev-on-docker:
   # Only the commands read these variables, and `cluster.yaml` replaces them.
   - dev-local/cluster-settings changes the variable FOUNDATIONDB

@@ -1,4 +1,4 @@
-//! Generates the provider's pages from its schema, `provider/templates` and `examples/`.
+//! Generates the provider's pages from its schema, `provider/resources/templates` and `examples/`.
 
 use std::collections::BTreeMap;
 use std::os::unix::fs::symlink;
@@ -111,7 +111,7 @@ fn generate(sh: &Shell) -> Result<BTreeMap<PathBuf, String>> {
             "generate",
             "--rendered-provider-name",
             "InferaDB",
-            "--website-source-dir=provider/templates",
+            "--website-source-dir=provider/resources/templates",
             "--rendered-website-dir",
             &folder,
         ],

@@ -14,11 +14,11 @@ use crate::workspace::files;
 const SOURCES: &[&str] = &[
     "flux/*.rs",
     "flux/*.yaml",
+    "libraries/*.rs",
     "provider/*.rs",
     "terraform/modules/*.tf",
     ":!*/tests/*",
-    ":!flux/observability/metrics.yaml",
-    ":!flux/plugins/inferadb/src/reference.rs",
+    ":!flux/plugins/flux-inferadb/src/reference.rs",
 ];
 
 /// Writes all links into a page for the link checker, and returns its path. Fails if a message

@@ -28,7 +28,7 @@
 // prints the number of objects of each Kustomization, or with `-objects` the objects as JSON lines. It fails if a Kustomization
 // does not build.
 //
-// `flux-oracle merged-lists` prints flux/plugins/inferadb/fleet/src/render/kustomization/merged_lists.json.
+// `flux-oracle merged-lists` prints flux/plugins/fleet/src/render/kustomization/merged_lists.json.
 package main
 
 import (

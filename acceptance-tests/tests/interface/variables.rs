@@ -15,7 +15,7 @@ pub(crate) fn add(release: &Release, lines: &mut Lines) {
     };
     let documented = names_in("--include='*.md' --exclude-dir=develop docs README.md");
     let known = names_in(
-        "--include='*.rs' --include='*.sh' --exclude-dir=tests provider flux/plugins scripts",
+        "--include='*.rs' --include='*.sh' --exclude-dir=tests libraries provider flux/plugins scripts",
     );
     for name in documented.intersection(&known) {
         lines.add(&format!("variable {name}"), None);

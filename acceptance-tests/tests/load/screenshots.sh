@@ -10,7 +10,7 @@ trap 'kill "$forward"' EXIT
 curl --silent --show-error --fail --max-time 5 --retry 30 --retry-delay 1 --retry-all-errors http://localhost:3000/api/health
 
 mkdir -p "$directory"
-for file in "$(dirname "$0")"/../../../flux/observability/dashboards/*.yaml; do
+for file in "$(dirname "$0")"/../../../observability/dashboards/*.yaml; do
   name=$(basename "$file" .yaml)
   timeout 2m chromium --headless --window-size=1600,1900 --virtual-time-budget=30000 --screenshot="$directory/$name.png" \
     "http://localhost:3000/d/$name?kiosk&from=now-30m&to=now"

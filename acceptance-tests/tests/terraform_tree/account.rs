@@ -150,7 +150,7 @@ fn the_boundary_allows_the_actions_of_every_role() {
     ];
     let actions = Regex::new(r#"\bAction"? *[:=] *(\[[^\]]*\]|"[^"]*")"#).unwrap();
     let mut checked = 0;
-    for file in modules.chain(provider.map(|file| format!("provider/clouds/aws/src/{file}"))) {
+    for file in modules.chain(provider.map(|file| format!("provider/clouds-aws/src/{file}"))) {
         let text = read(&file);
         for list in actions.captures_iter(&text) {
             for action in list[1]

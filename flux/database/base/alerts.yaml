@@ -1,4 +1,4 @@
-# flux/agent/src/status/metrics.rs defines the metrics fdb_*, except the operator's fdb_operator_*.
+# flux/plugins/agent/src/status/metrics.rs defines the metrics fdb_*, except the operator's fdb_operator_*.
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:

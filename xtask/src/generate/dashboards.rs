@@ -7,7 +7,7 @@ use xshell::Shell;
 
 use super::sources;
 
-const SOURCES: &str = "flux/observability/dashboards";
+const SOURCES: &str = "observability/dashboards";
 const OPTIONAL: &str = "flux/optional";
 
 #[derive(Deserialize)]

@@ -1,5 +1,5 @@
 //! Generates Grafana's dashboards, the table of error budgets and k6's thresholds from
-//! `flux/observability`.
+//! `observability`.
 
 mod dashboards;
 pub(crate) mod protobuf;

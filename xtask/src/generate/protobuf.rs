@@ -7,7 +7,7 @@ use xshell::{Shell, cmd};
 
 const FOLDERS: [&str; 2] = [
     "proto/src/generated",
-    "provider/framework/protocol/src/generated",
+    "provider/tf-provider-protocol/src/generated",
 ];
 
 /// Returns a folder that has the current code in [`FOLDERS`].

@@ -10,7 +10,7 @@ use xshell::Shell;
 
 use super::sources;
 
-const SOURCES: &str = "flux/observability/slos";
+const SOURCES: &str = "observability/slos";
 const PAGE: &str = "docs/reference/slos.md";
 const THRESHOLDS: &str = "acceptance-tests/tests/load/k6/lib/thresholds.js";
 

@@ -14,17 +14,14 @@ use super::names::{self, RELEASE_FOLDER, REPOSITORY, TAG};
 
 /// The files of the artifact. They keep their paths, so that a Git revision of this repository can
 /// replace the artifact.
-const CONTENT: [&str; 13] = [
+const CONTENT: [&str; 10] = [
     "LICENSE",
     "flux",
     "terraform/modules",
     "terraform/prices.yaml",
     "terraform/talos",
-    ":!flux/agent",
     ":!flux/clusters",
-    ":!flux/observability",
     ":!flux/plugins",
-    ":!flux/recovery",
     ":!terraform/modules/*/examples/*",
     ":!terraform/modules/*/tests/*",
     ":!*.md",

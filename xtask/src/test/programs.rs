@@ -137,7 +137,7 @@ mod tests {
     fn a_name_selects_exactly_one_program() {
         let sh = Shell::new().unwrap();
         for (name, package, target) in [
-            ("provider", "provider", "--lib"),
+            ("resources", "resources", "--lib"),
             ("acceptance", "acceptance-tests", "--test=acceptance"),
             ("xtask", "xtask", "--bin=xtask"),
             ("xtask::integration", "xtask", "--test=integration"),

@@ -12,7 +12,7 @@ use super::suites::{SUITES, Suite, Tier, suite_of};
 #[derive(clap::Args, Default)]
 pub(crate) struct Selection {
     /// Run only the Rust tests whose names contain one of these. `PROGRAM/TEXT` compiles only one
-    /// test program, such as `provider/` or `acceptance/upgrades::`
+    /// test program, such as `resources/` or `acceptance/upgrades::`
     pub(super) patterns: Vec<String>,
     /// Run all suites, and resume an unfinished run of the same files
     #[arg(long, group = "suites")]

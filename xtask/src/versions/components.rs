@@ -32,7 +32,7 @@ const PREVIOUS: &str =
 const POSTGRES_PROGRAMS: &str =
     "Set the chart's `appVersion` in tools.yaml and in acceptance-tests/tools/go-modules/postgres.";
 const PLUGIN_TESTS: &str =
-    "Update the version that the tests in flux/plugins/inferadb/tests expect in messages.";
+    "Update the version that the tests in flux/plugins/flux-inferadb/tests expect in messages.";
 
 /// The step that updates a Go module in a folder of `acceptance-tests`.
 macro_rules! go_get {
@@ -55,7 +55,7 @@ macro_rules! cluster_setting {
             Text("README.md", concat!("^", $attribute, ": {version}")),
             Text("examples/**/*.tf", concat!(r"^ *", $attribute, r#" += "{version}""#)),
             Text("environments/*.yaml", concat!("^", $attribute, ": {version}")),
-            Key("flux/plugins/inferadb/environment/profiles/*.yaml", concat!("settings/", $attribute)),
+            Key("flux/plugins/environment/profiles/*.yaml", concat!("settings/", $attribute)),
             Text(
                 "terraform/modules/*/variables.tf",
                 concat!("^variable \"", $attribute, r#"" \{\n(?: .*\n|\n)*?  default += "{version}""#),
@@ -105,7 +105,7 @@ pub(super) const COMPONENTS: &[Component] = &[
     component(
         CLOUD_CONTROLLER_MANAGER,
         &[Text(
-            "provider/clouds/**/controller.rs",
+            "libraries/clouds/**/controller.rs",
             r#"^ *\({minor}, "{version}"\),"#,
         )],
         &[],
@@ -144,7 +144,7 @@ pub(super) const COMPONENTS: &[Component] = &[
             Key(TOOLS, "kustomize/version"),
             Text(CI_TOOLS, "^kustomize_version={version}"),
             Text(
-                "flux/plugins/inferadb/fleet/src/**/kustomize.rs",
+                "flux/plugins/fleet/src/**/kustomize.rs",
                 r#"const VERSION: &str = "{version}""#,
             ),
         ],
@@ -156,7 +156,7 @@ pub(super) const COMPONENTS: &[Component] = &[
             Key(TOOLS, "helm/version"),
             Text(CI_TOOLS, "^helm_version={version}"),
             Text(
-                "flux/plugins/inferadb/fleet/src/helm/template.rs",
+                "flux/plugins/fleet/src/helm/template.rs",
                 r#"const VERSION: &str = "{version}""#,
             ),
         ],
@@ -419,7 +419,7 @@ pub(super) const COMPONENTS: &[Component] = &[
     component(
         "digitalocean_cloud_controller_manager",
         &[Text(
-            "provider/clouds/src/digitalocean/controller.rs",
+            "libraries/clouds/src/digitalocean/controller.rs",
             "VERSION: &str = \"{version}\"",
         )],
         &[],
@@ -427,7 +427,7 @@ pub(super) const COMPONENTS: &[Component] = &[
     component(
         "gcp_cloud_controller_manager",
         &[Text(
-            "provider/clouds/src/gcp/controller.rs",
+            "libraries/clouds/src/gcp/controller.rs",
             "VERSION: &str = \"{version}\"",
         )],
         &[],
@@ -493,7 +493,7 @@ pub(super) const COMPONENTS: &[Component] = &[
     component(
         "registry",
         &[Text(
-            "provider/clouds/src/docker/images.rs",
+            "libraries/clouds/src/docker/images.rs",
             "library/registry:{version}",
         )],
         &[],
@@ -534,11 +534,11 @@ pub(super) const COMPONENTS: &[Component] = &[
     component(
         "moto",
         &[Text(
-            "acceptance-tests/simulators/sandbox/aws/moto/requirements.in",
+            "acceptance-tests/simulators/sandbox-aws/moto/requirements.in",
             r"^moto\[.*\]=={version}",
         )],
         &[
-            "Generate acceptance-tests/simulators/sandbox/aws/moto/requirements.txt again, with the command in \
+            "Generate acceptance-tests/simulators/sandbox-aws/moto/requirements.txt again, with the command in \
              requirements.in.",
         ],
     ),

@@ -18,7 +18,6 @@ pub(crate) fn pins() -> Vec<Pin> {
         Regex::new(r#"(?:: ["']?|[a-z]:)(v?\d+\.\d+\.\d+(?:-[\w.]+)?)(?:$|["' ,@])"#).unwrap();
     let is_manifest = |file: &String| {
         file.starts_with("flux/")
-            && !file.starts_with("flux/observability/")
             && !file.starts_with("flux/plugins/")
             && file.rsplit('.').next() == Some("yaml")
     };

@@ -188,7 +188,7 @@ fn talos_changes_in_examples_environments_and_modules_but_not_in_upgrade_guides(
         "examples/quickstart/main.tf",
         "terraform/talos/talconfig.yaml",
         "environments/production.yaml",
-        "flux/plugins/inferadb/environment/profiles/production.yaml",
+        "flux/plugins/environment/profiles/production.yaml",
         "terraform/modules/talos-cluster/variables.tf",
     ] {
         assert!(files.contains(file), "{file} is not in {files:?}");

@@ -108,7 +108,7 @@ fn tools_use_the_preferred_versions() {
             .contains(&format!("github.com/opentofu/opentofu v{opentofu} "))
     );
     assert!(
-        read("acceptance-tests/simulators/sandbox/aws/moto/requirements.txt")
+        read("acceptance-tests/simulators/sandbox-aws/moto/requirements.txt")
             .contains(&format!("moto=={}", text(&versions, "/moto/preferred")))
     );
     let talos = text(&versions, "/talos/preferred");

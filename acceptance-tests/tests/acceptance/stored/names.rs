@@ -70,8 +70,9 @@ pub(super) fn tag_keys(checkout: &Path) -> BTreeSet<String> {
             && !file.iter().any(|folder| folder == "tests")
     };
     let mut keys = BTreeSet::new();
-    for file in files_below(&checkout.join("provider"))
+    for file in ["libraries", "provider"]
         .into_iter()
+        .flat_map(|folder| files_below(&checkout.join(folder)))
         .filter(is_product)
     {
         let source = fs::read_to_string(file).unwrap();

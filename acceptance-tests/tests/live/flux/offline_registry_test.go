@@ -66,7 +66,7 @@ func trafficImages() map[string]image {
 		},
 		"fdb-agent": {programs: map[string]string{"/fdb-agent": testdata("fdb-agent")}},
 		"fdb-kubernetes-monitor": {entrypoint: []string{"sh", "-c", ":"}, programs: map[string]string{
-			"/metrics.snap": filepath.Join(*repository, "flux/agent/src/tests/snapshots/inferadb_agent__tests__status__fdb-status.snap"),
+			"/metrics.snap": filepath.Join(*repository, "flux/plugins/agent/src/tests/snapshots/inferadb_agent__tests__status__fdb-status.snap"),
 		}},
 	}
 }

@@ -34,7 +34,7 @@ type source struct {
 func (c *cluster) newSource(root string, sync object) *source {
 	s := &source{c: c, dir: filepath.Join(must(os.MkdirTemp(c.dir, "git")), "deploy"), sync: sync, password: rand.Text()}
 	files := s.git(root, "ls-files", "-z", "--cached", "--others", "--exclude-standard", "--", ".sourceignore", "apps", "flux", "terraform/prices.yaml",
-		":!flux/agent", ":!flux/plugins", ":!flux/recovery")
+		":!flux/plugins")
 	for file := range strings.SplitSeq(strings.TrimSuffix(files, "\x00"), "\x00") {
 		if content, err := os.ReadFile(filepath.Join(root, file)); !os.IsNotExist(err) {
 			write(filepath.Join(s.dir, file), must(content, err))

@@ -22,7 +22,7 @@ func (s scenario) record(name string) {
 	if *recordings == "" {
 		return
 	}
-	catalog := parse(read(*repository, "flux/observability/metrics.yaml"))[0]
+	catalog := parse(read(*repository, "observability/metrics.yaml"))[0]
 	// One time for all, because rules subtract the series from each other.
 	at := time.Now().Add(-time.Second).Unix()
 	var lines []string

@@ -23,7 +23,7 @@ type emitter struct {
 }
 
 var (
-	catalog = load[map[string]emitter](repository, "flux/observability/metrics.yaml")
+	catalog = load[map[string]emitter](repository, "observability/metrics.yaml")
 	// What the Prometheus operator adds to every target.
 	targetLabels = []string{"job", "instance", "namespace", "pod"}
 )
@@ -149,7 +149,7 @@ func (k *checker) metric(name string) []string {
 	}
 	e, known := emitterOf(name)
 	if known == nil {
-		k.problems = append(k.problems, "not in flux/observability/metrics.yaml: "+name)
+		k.problems = append(k.problems, "not in observability/metrics.yaml: "+name)
 	} else if !k.cluster.scrapes(e) {
 		k.problems = append(k.problems, "not scraped: "+name)
 	}
@@ -201,7 +201,7 @@ func TestQueriesReadOnlyWhatTheirClusterScrapes(t *testing.T) {
 
 func TestWrongQueriesAreReported(t *testing.T) {
 	for query, problem := range map[string]string{
-		`inferadb_engine_requests_total`:           "not in flux/observability/metrics.yaml",
+		`inferadb_engine_requests_total`:           "not in observability/metrics.yaml",
 		`envoy_cluster_upstream_rq{status=~"5.."}`: "no label status",
 		`sum by (pod) (service:requests:rate2m)`:   "no label pod",
 		`node:ready:max and on (node) up`:          "no label node",

@@ -129,7 +129,7 @@ var scrapers = map[string]func(t *testing.T) string{
 
 // agentPage returns a page of the database's agent, from the snapshot that its own tests compare.
 func agentPage(name string) string {
-	snapshot := read(repository, "flux/agent/src/tests/snapshots/inferadb_agent__tests__"+name+".snap")
+	snapshot := read(repository, "flux/plugins/agent/src/tests/snapshots/inferadb_agent__tests__"+name+".snap")
 	return strings.SplitN(snapshot, "---\n", 3)[2]
 }
 

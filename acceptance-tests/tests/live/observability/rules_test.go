@@ -137,10 +137,10 @@ var longWindow = regexp.MustCompile(`( +)max\(slo:sli_error:ratio_rate(?:30m|2h|
 const stillBurning = "${0}${1}max(slo:sli_error:ratio_rate5m${2} > ${3}) without (sloth_window)\n${1}and\n"
 
 func TestRulesOfSLOsAreUpToDate(t *testing.T) {
-	files := must(filepath.Glob(filepath.Join(repository, "flux/observability/slos/*.yaml")))
+	files := must(filepath.Glob(filepath.Join(repository, "observability/slos/*.yaml")))
 	for _, file := range files {
 		output := must(run(program("sloth"), "generate", "--no-log", "--input", file))
-		output = "# Sloth generates this from flux/observability/slos/. Do not edit: run `UPDATE_DOCS=1 make flux-observability`.\n" + output[strings.Index(output, "apiVersion:"):]
+		output = "# Sloth generates this from observability/slos/. Do not edit: run `UPDATE_DOCS=1 make flux-observability`.\n" + output[strings.Index(output, "apiVersion:"):]
 		output = longWindow.ReplaceAllString(output, stillBurning)
 		component := "inferadb"
 		if filepath.Base(file) == "foundationdb.yaml" {

@@ -17,8 +17,7 @@ use crate::tree::read;
 const PUBLISH: &str = r#"
 mkdir ~/product && cd ~/product
 git -C "$SOURCE" ls-files -z --cached --others --exclude-standard -- .sourceignore Cargo.toml LICENSE NOTICE versions.yaml \
-    scripts provider/package 'provider/clouds/*/Cargo.toml' flux terraform \
-    ':!flux/agent' ':!flux/observability' ':!flux/plugins' ':!flux/recovery' |
+    scripts provider/package 'provider/clouds-*/Cargo.toml' flux terraform ':!flux/plugins' |
   tar -C "$SOURCE" --null --ignore-failed-read --warning=none -T - -c | tar -x
 git init -q && git add --all && git commit -qm Release
 git config uploadpack.allowAnySHA1InWant true

@@ -1,5 +1,5 @@
 // Go modules that contain Helm charts of the GitOps tree. Go pins their versions and verifies their hashes
-// (xtask/toolbox/src/recipes/charts.rs).
+// (build-tools/toolbox/src/recipes/charts.rs).
 module inferadb.com/acceptance-tests/tools/go-modules/charts
 
 go 1.27.0

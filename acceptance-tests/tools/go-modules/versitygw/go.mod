@@ -1,5 +1,5 @@
 // Versity's S3 gateway, for the image of backup stores in the Docker tests. It has the version that the provider runs
-// (provider/clouds/src/docker/images.rs).
+// (libraries/clouds/src/docker/images.rs).
 module inferadb.com/acceptance-tests/tools/go-modules/versitygw
 
 go 1.27.0

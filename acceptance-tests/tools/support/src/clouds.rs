@@ -61,8 +61,7 @@ pub fn clusters() -> [&'static str; 3] {
 /// Returns a Git working tree with the [`MOVED`] clusters, and without the environments' files.
 pub fn copy() -> TempDir {
     let copy = tempfile::tempdir().unwrap();
-    let paths =
-        ".flux-inferadb.yaml .sourceignore flux :!flux/agent :!flux/plugins :!flux/recovery";
+    let paths = ".flux-inferadb.yaml .sourceignore flux :!flux/plugins";
     let files = git(
         repository(),
         &format!("ls-files -z --cached --others --exclude-standard -- {paths}"),

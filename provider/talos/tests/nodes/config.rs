@@ -1,5 +1,5 @@
 //! Applying machine configs to running nodes. Whether a node needs a config or a reboot is decided
-//! and tested in `provider/src/cluster/observe`.
+//! and tested in `provider/resources/src/cluster/observe`.
 
 use std::sync::{Arc, Mutex};
 

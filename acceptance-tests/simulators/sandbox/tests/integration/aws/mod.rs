@@ -283,7 +283,7 @@ fn every_python_case_has_a_test() {
 #[test]
 fn every_region_of_the_provider_has_images() {
     let descriptor = Path::new(env!("CARGO_MANIFEST_DIR"))
-        .join("../../../provider/clouds/src/aws/descriptor.rs");
+        .join("../../../libraries/clouds/src/aws/descriptor.rs");
     let descriptor = fs::read_to_string(descriptor).expect("the provider's AWS descriptor");
     let (_, list) = descriptor
         .split_once("const REGIONS: &[&str] = &[")

@@ -1,0 +1,189 @@
+//! Builds a report from Terraform's plans, and from the repository before and after the change.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use inferadb_environment::{Environment, Region, Step};
+use inferadb_terminal::error::Result;
+use sha2::{Digest as _, Sha256};
+
+use super::report::{Cost, Format, NodeChange, Preview, RegionChanges};
+use super::resources::RootChanges;
+use super::text::budget_warning;
+use super::{notes, objects};
+use crate::clients::git::Draft;
+use crate::clients::process::blocking;
+use crate::deployment::{Plans, take_steps};
+
+/// What a report is about.
+pub(crate) struct Request<'a> {
+    pub(crate) root: &'a Path,
+    pub(crate) environment: &'a Environment,
+    /// `None` for all regions.
+    pub(crate) region: Option<&'a str>,
+    /// `None` for a report without credentials.
+    pub(crate) plans: Option<&'a Plans<'a>>,
+    /// The revision that the clusters sync. Without it, the report is only about Terraform.
+    pub(crate) base: Option<&'a str>,
+    pub(crate) format: Format,
+    /// Whether `diff` downloads the charts and schemas that it lacks.
+    pub(crate) downloads: bool,
+}
+
+pub(crate) async fn gather(request: &Request<'_>) -> Result<Preview> {
+    let &Request {
+        root, environment, ..
+    } = request;
+    let name = environment.name();
+    let after = Draft::of_working_tree(root).await?;
+    let mut regions: Vec<&Region> = environment.permanent_regions().collect();
+    regions.retain(|region| request.region.is_none_or(|only| only == region.name));
+    regions.sort_by_key(|region| (region.name == environment.active_region(), &region.name));
+    let mut preview = Preview {
+        environment: name.to_owned(),
+        base: request.base.unwrap_or_default().to_owned(),
+        is_offline: request.plans.is_none(),
+        at_merge: Vec::new(),
+        outdated: Vec::new(),
+        inputs: inputs_digest(&after, environment).await?,
+        account: request.plans.and_then(RootChanges::of_account),
+        regions: regions.iter().map(|it| changes_of(request, it)).collect(),
+        flux: None,
+        monthly_cost: None,
+        notes: Vec::new(),
+    };
+    let Some(base) = request.base else {
+        return Ok(preview);
+    };
+
+    let before = Draft::of_commit(root, base).await?;
+    let desired = environment.clone();
+    (preview.at_merge, preview.outdated) = before
+        .read(move |tree| {
+            let outdated = Vec::from_iter(desired.outdated_at_merge(tree)?);
+            Ok((desired.changes_at_merge(tree)?, outdated))
+        })
+        .await?;
+    let is_local = |region: &&Region| environment.release(region).pinned().is_none();
+    if environment.settings().has_database() && regions.iter().any(is_local) {
+        super::database_upgrade::check_local(&before, &after).await?;
+    }
+    preview.notes = notes::of(environment, &preview);
+    // The objects of a removed region go with its cluster, not through Flux.
+    let mut steps = environment.steps(request.region);
+    steps.retain(|step| !matches!(step, Step::Forget(_)));
+    after
+        .edit(take_steps(name, &steps, request.region, None))
+        .await?;
+    if before.list(&[]).await? != after.list(&[]).await? {
+        let clusters: BTreeSet<_> = preview.regions.iter().map(|it| &it.cluster).collect();
+        let commit = after.commit("Plan", &[]).await?;
+        let (format, downloads) = (request.format, request.downloads);
+        let changes = objects::compare(root, [base, &commit], &clusters, format, downloads).await?;
+        preview.flux = Some(changes);
+    }
+    if environment.profile().is_on_cloud() {
+        add_sizes(environment, &regions, &before, &mut preview).await?;
+    }
+    Ok(preview)
+}
+
+fn changes_of(request: &Request<'_>, region: &Region) -> RegionChanges {
+    let environment = request.environment;
+    let mut plans = request.plans.iter().flat_map(|plans| &plans.regions);
+    let plan = plans.find(|(cluster, _)| cluster.region == region.name);
+    let reaches_flux = request.base.is_some();
+    RegionChanges {
+        cluster: environment.cluster_name(region),
+        is_standby: region.name != environment.active_region(),
+        terraform: plan.and_then(|(_, plan)| plan.plan()).map(RootChanges::of),
+        keys: environment.changes(&region.name),
+        has_commit: reaches_flux && environment.is_pending(&region.name),
+        nodes: None,
+    }
+}
+
+/// Identifies the files from which a plan follows. It leaves out what `apply` itself commits, which
+/// includes the deletion of a removed region's root.
+pub(crate) async fn inputs_digest(files: &Draft, environment: &Environment) -> Result<String> {
+    let name = environment.name();
+    let regions = environment.regions().iter();
+    let mut paths: Vec<String> = regions.map(|it| environment.region_folder(it)).collect();
+    paths.extend([
+        environment.file(),
+        format!("environments/{name}.roles.yaml"),
+        format!("patches/{name}"),
+        format!("terraform/accounts/{name}"),
+        "terraform/modules".to_owned(),
+        "terraform/talos".to_owned(),
+        ":!*.lock.hcl".to_owned(),
+        ":!*.md".to_owned(),
+    ]);
+    Ok(hex::encode(Sha256::digest(files.list(&paths).await?)))
+}
+
+/// Adds the nodes and the cost, compared with what is deployed.
+async fn add_sizes(
+    environment: &Environment,
+    regions: &[&Region],
+    before: &Draft,
+    preview: &mut Preview,
+) -> Result<()> {
+    let name = environment.name().to_owned();
+    let is_new = before.list(&[environment.file()]).await?.is_empty();
+    let deployed = before.read(move |tree| {
+        let deployed = Environment::open(tree, &name)?.as_deployed()?;
+        Ok((deployed.estimate()?, deployed.regions().to_vec()))
+    });
+    let (cost, deployed) = match deployed.await {
+        Ok((estimate, regions)) => {
+            if estimate.total().is_none() {
+                let note = format!("The deployed cost is not known: {}.", estimate.gap());
+                preview.notes.push(note);
+            }
+            (estimate.total(), Some(regions))
+        }
+        Err(_) if is_new => (None, Some(Vec::new())),
+        Err(error) => {
+            let note = format!("The deployed nodes and their cost are not known: {error}");
+            preview.notes.push(note);
+            (None, None)
+        }
+    };
+    if let Some(deployed) = deployed {
+        for (region, changes) in regions.iter().zip(&mut preview.regions) {
+            let old = deployed.iter().find(|old| old.name == region.name);
+            let (before, after) = (old.map_or([0, 0], nodes_of), nodes_of(region));
+            changes.nodes = (before != after).then_some(NodeChange { before, after });
+        }
+    }
+    let desired = environment.clone();
+    let estimate = blocking(move || Ok(desired.estimate()?)).await?;
+    let Some(after) = estimate.total() else {
+        let note = format!("The cost is not known: {}.", estimate.gap());
+        preview.notes.push(note);
+        return Ok(());
+    };
+    let costs = environment.settings().costs.as_ref();
+    let warning =
+        costs.and_then(|it| budget_warning(environment.name(), after, it.monthly_limit.into()));
+    preview.notes.extend(warning);
+    preview.monthly_cost = Some(Cost {
+        before: cost,
+        after,
+    });
+    Ok(())
+}
+
+fn nodes_of(region: &Region) -> [u64; 2] {
+    let mut nodes = [u64::from(region.control_plane.count); 2];
+    for pool in region.worker_pools.values() {
+        let fixed = [pool.count.unwrap_or_default(); 2];
+        let [min, max] = pool
+            .autoscaling
+            .as_ref()
+            .map_or(fixed, |it| [it.min, it.max]);
+        nodes = [nodes[0] + u64::from(min), nodes[1] + u64::from(max)];
+    }
+    nodes
+}

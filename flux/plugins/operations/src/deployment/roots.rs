@@ -1,0 +1,86 @@
+//! The Terraform root modules of an environment.
+
+use inferadb_environment::Release;
+use inferadb_environment::terraform::region_backend;
+use inferadb_terminal::error::Result;
+
+use super::{Deployment, homes};
+use crate::clients::inventory::Cluster;
+use crate::clients::releases;
+use crate::clients::terraform::{Adoption, Terraform};
+use crate::output::progress::Step;
+
+impl Deployment {
+    /// Returns the root module for what the regions share, if the home has one.
+    pub(crate) fn account_root(&self) -> Result<Option<Terraform>> {
+        let folder = self.environment.account_folder();
+        folder
+            .map(|folder| self.root(&folder, &self.settings().release, "account"))
+            .transpose()
+    }
+
+    pub(crate) fn region_root(&self, cluster: &Cluster) -> Result<Terraform> {
+        let region = self.region(cluster)?;
+        let folder = self.environment.region_folder(region);
+        let root = self.root(&folder, self.environment.release(region), &cluster.name)?;
+        Ok(match region_backend(&self.environment, region) {
+            Some(backend) => homes::with_backend(root, backend, self),
+            None => root,
+        })
+    }
+
+    fn root(&self, folder: &str, release: &Release, name: &str) -> Result<Terraform> {
+        let provider = releases::provider_of(release, &self.provider)?;
+        let folder = self.fleet.root.join(folder);
+        Ok(Terraform::new(
+            &self.tool,
+            provider,
+            folder,
+            self.workspace.path(),
+            name,
+        ))
+    }
+
+    /// Returns what the root module of a region needs to import resources.
+    pub(crate) fn adoption(&self) -> Adoption<'_> {
+        Adoption {
+            provider: &self.provider,
+            account: self.account_id().unwrap_or_default(),
+            zone: None,
+            is_half_created: false,
+        }
+    }
+
+    /// Returns whether `apply` has yet to finish creating a region whose network exists. Its state
+    /// has one place for each account, environment and name, so no other state manages that.
+    pub(super) async fn is_half_created(&self, cluster: &Cluster) -> Result<bool> {
+        let creation = inferadb_environment::Step::Create(cluster.region.clone());
+        if !self.environment.steps(None).contains(&creation) {
+            return Ok(false);
+        }
+        let mut resources = self.account(cluster).await?.resources.into_iter();
+        Ok(resources.any(|it| it.region == cluster.region && !it.is_kept))
+    }
+
+    /// Writes the lock files that are missing or out of date, and returns their paths.
+    pub(crate) async fn lock_providers(&self) -> Result<Vec<String>> {
+        let mut roots = Vec::from_iter(self.account_root()?);
+        for cluster in self.fleet.environment(self.name())? {
+            roots.push(self.region_root(cluster)?);
+        }
+        let mut written = Vec::new();
+        for terraform in roots {
+            if !terraform.is_locked().await? {
+                let folder = terraform.folder();
+                let folder = folder.trim_prefix(&self.fleet.root).display();
+                let _step = Step::start(format!("Locking the providers of {folder}"));
+                terraform.init(false).await?;
+                // Providers that a developer overrides are not locked.
+                if terraform.is_locked().await? {
+                    written.push(format!("{folder}/.terraform.lock.hcl"));
+                }
+            }
+        }
+        Ok(written)
+    }
+}

@@ -1,0 +1,226 @@
+//! FoundationDB, its backup and its replication. The limits are those of the alerts in
+//! `flux/database`.
+
+use std::time::Duration;
+
+use crate::clients::inventory::{Cluster, Role};
+use crate::clients::kubernetes::kinds;
+use crate::database::{MAX_BACKUP_LAG, Sample};
+use crate::health::standby::{self, Gap, GapState, Need};
+use crate::health::status::model::ProblemKind::{
+    Behind, Down, Failing, Full, Invalid, Locked, Missing, Unknown,
+};
+use crate::health::status::model::{ClusterStatus, Database, DatabaseHealth};
+use crate::health::status::snapshot::{Snapshot, role};
+use crate::output::duration::{short, since};
+use crate::procedures::is_pinned;
+
+const MAX_SAMPLE_AGE: Duration = Duration::from_mins(3);
+const MAX_REPLICATION_LAG: Duration = Duration::from_mins(1);
+const MIN_FREE_DISK: f64 = 0.2;
+
+pub(super) fn diagnose(cluster: &Cluster, snapshot: &Snapshot, status: &mut ClusterStatus) {
+    let role = snapshot.settings.iter().flatten().find_map(|settings| {
+        role(settings)
+            .inspect_err(|error| status.error(Invalid, "Database", error.to_string()))
+            .ok()
+    });
+    let wanted = cluster.role;
+    if let Some(role) = role.filter(|role| *role != wanted) {
+        status.warning(
+            "Database",
+            format!("its role is {role}, but {wanted} in this checkout"),
+        );
+    }
+    if snapshot.settings.iter().flatten().any(is_pinned) {
+        status.warning(
+            "Database",
+            "its settings ignore Git until a failover or a drill is finished",
+        );
+    }
+    let mut database = Database {
+        role,
+        ..Database::default()
+    };
+    match &snapshot.database {
+        Ok(sample) if since(sample.time) <= MAX_SAMPLE_AGE => {
+            read(cluster, sample, &mut database, status);
+        }
+        Ok(sample) => {
+            status.error(
+                Unknown,
+                "Database",
+                format!(
+                    "its state is unknown: the last status is {} old",
+                    short(since(sample.time))
+                ),
+            );
+        }
+        Err(_)
+            if snapshot
+                .list(kinds::FOUNDATIONDB_CLUSTER)
+                .is_some_and(<[_]>::is_empty) =>
+        {
+            return status.error(Missing, "Database", "Flux has not created it yet");
+        }
+        Err(error) => status.error(
+            Unknown,
+            "Database",
+            format!("its state is unknown: {}", error.problem()),
+        ),
+    }
+    match &snapshot.standby {
+        Some(Ok(readiness)) => {
+            for gap in &readiness.gaps {
+                report_gap(gap, status);
+            }
+            database.standby_gaps = Some(readiness.gaps.clone());
+        }
+        Some(Err(error)) => status.error(
+            Unknown,
+            "Standby",
+            format!("not checked: {}", error.problem()),
+        ),
+        None => {}
+    }
+    status.database = Some(database);
+}
+
+fn report_gap(gap: &Gap, status: &mut ClusterStatus) {
+    let (kind, name) = match (gap.state, gap.need) {
+        (GapState::Unknown, need) => (Unknown, format!("{need:?} of the standby")),
+        // Only this cause has figures. Each other one is a fixed sentence that names an object.
+        (GapState::Missing, Need::Images) => (Missing, "Images of the standby".to_owned()),
+        (GapState::Missing, _) => (Missing, gap.cause.clone()),
+    };
+    let cause = format!("{gap}. {}", standby::advice());
+    status.error_of(kind, [name], "Standby", cause);
+}
+
+fn read(cluster: &Cluster, sample: &Sample, database: &mut Database, status: &mut ClusterStatus) {
+    if !sample.is("fdb_database_available") {
+        database.health = DatabaseHealth::Unavailable;
+        return status.error(Down, "Database", "unavailable: it does not answer `fdbcli`");
+    }
+    database.health = if sample.is_healthy() {
+        DatabaseHealth::Healthy
+    } else {
+        DatabaseHealth::Degraded
+    };
+    if !sample.is_healthy() {
+        status.error(
+            Failing,
+            "Database",
+            "some data has fewer replicas than configured",
+        );
+    }
+    if let Some(free) = sample
+        .number("fdb_least_free_disk_ratio")
+        .filter(|free| *free < MIN_FREE_DISK)
+    {
+        status.error(
+            Full,
+            "Database",
+            format!(
+                "a volume is {:.0}% full. Raise database.volume_size",
+                (1.0 - free) * 100.0
+            ),
+        );
+    }
+
+    database.identity = sample
+        .whole_number("fdb_identity")
+        .map(|identity| format!("{identity:08x}"));
+    database.epoch = sample.whole_number("fdb_epoch");
+    database.fenced = sample.whole_number("fdb_fenced").map(|flag| flag > 0);
+    if database.fenced == Some(true) {
+        // `copies` reports a fenced database. Its lock and its stopped backup and replication are
+        // intended, and no further problems.
+        return;
+    }
+
+    let is_standby = database.role == Some(Role::Standby);
+    if !is_standby && sample.is("fdb_database_locked") {
+        status.error(
+            Locked,
+            "Database",
+            "locked: a failover or a restore is not finished",
+        );
+    }
+
+    let age = sample
+        .duration("fdb_backup_lag_seconds")
+        .map(|lag| lag.saturating_add(since(sample.time)));
+    database.backup_age_seconds = age.map(|age| age.as_secs());
+    match age {
+        _ if cluster.backup_bucket().is_none() => {}
+        _ if !sample.is("fdb_backup_workers") => status.error(Missing, "Backup", "no agent runs"),
+        _ if is_standby => {}
+        _ if !sample.is("fdb_backup_running") => status.error(Down, "Backup", "stopped"),
+        Some(age) if age > MAX_BACKUP_LAG => status.error(
+            Behind,
+            "Backup",
+            format!("the latest restorable point is {} old", short(age)),
+        ),
+        Some(_) => {}
+        None => status.warning(
+            "Backup",
+            "its first snapshot is not complete, so nothing can be restored",
+        ),
+    }
+
+    let has_copy = sample.is("fdb_dr_complete_copy");
+    let lag = sample.duration(if is_standby && has_copy {
+        "fdb_heartbeat_age_seconds"
+    } else {
+        "fdb_dr_lag_seconds"
+    });
+    database.replication_lag_seconds = lag.map(|lag| lag.as_secs());
+    if let Some(lag) = lag.filter(|lag| *lag > MAX_REPLICATION_LAG) {
+        status.error(
+            Behind,
+            "Replication",
+            format!("the standby is {} behind", short(lag)),
+        );
+    }
+    if is_standby && !has_copy {
+        status.error(
+            Missing,
+            "Replication",
+            "this standby has no complete copy, or its agents have stopped, as they do without the \
+             active region. `flux inferadb failover` with `--dry-run` shows whether it can take over",
+        );
+    } else if is_standby && lag.is_none() {
+        status.error(
+            Unknown,
+            "Replication",
+            "the copy has no heartbeat, so its age is unknown",
+        );
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn has_the_limits_of_the_alerts() {
+        let above = |metric: &str, limit: Duration| format!("({metric}) > {} ", limit.as_secs());
+        let disk = format!("(fdb_least_free_disk_ratio) < {MIN_FREE_DISK} ");
+        let sample = above("fdb_status_timestamp_seconds", MAX_SAMPLE_AGE);
+        let backup = above("fdb_backup_lag_seconds", MAX_BACKUP_LAG);
+        let replication = above("fdb_dr_lag_seconds", MAX_REPLICATION_LAG);
+        let heartbeat = above("fdb_heartbeat_age_seconds", MAX_REPLICATION_LAG);
+        for (file, comparison) in [
+            ("base/alerts", disk),
+            ("base/alerts", sample),
+            ("shared/backup-alerts", backup),
+            ("shared/alerts", replication),
+            ("roles/standby/alerts", heartbeat),
+        ] {
+            let path = test_support::repository().join(format!("flux/database/{file}.yaml"));
+            let alerts = std::fs::read_to_string(path).unwrap().replace('\n', " ");
+            assert!(alerts.contains(&comparison), "{file} lacks {comparison}");
+        }
+    }
+}

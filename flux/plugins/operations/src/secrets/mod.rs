@@ -1,0 +1,5 @@
+//! Stores an environment's secrets, rotates them, and keeps them out of transcripts and bundles.
+
+pub(crate) mod redaction;
+pub(crate) mod rotation;
+pub mod secret_store;
