@@ -57,7 +57,7 @@ test-all: linux xtask ## Run the linters and all suites, or resume an interrupte
 	@$(XTASK) test --all $(TEST)
 
 test-guide: linux xtask ## Follow the first guide on real Talos nodes in Docker; needs root (COMPONENTS=monitoring,canaries, FROM_COMMIT=3a89cc514, MIRROR=host)
-	@$(XTASK) tools flux helm jq kubectl terraform
+	@$(XTASK) tools flux helm jq kubectl kustomize terraform
 	@acceptance-tests/tests/live/guide/run.sh
 
 test-cloud: ## Test a region's life cycle in a real account, which costs money (CLOUD=aws, gcp or digitalocean)

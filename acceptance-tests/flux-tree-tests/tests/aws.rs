@@ -112,7 +112,7 @@ fn clusters_on_aws_have_a_storage_class_for_databases() {
             == "aws"
     };
     let on_aws: Vec<&str> = clusters().filter(is_on_aws).collect();
-    assert!(!on_aws.is_empty());
+    assert_ne!(on_aws, [] as [&str; 0]);
     for cluster in on_aws {
         let class = objects.iter().find(|built| {
             built.cluster == cluster && built.kind() == "StorageClass" && built.name() == "fast-ssd"

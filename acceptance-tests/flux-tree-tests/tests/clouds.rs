@@ -76,7 +76,7 @@ fn no_worker_gets_the_controller_token() {
     let with_token: Vec<_> = pods
         .filter(|pod| pod.to_string().contains(r#""name":"digitalocean""#))
         .collect();
-    assert!(!with_token.is_empty());
+    assert_ne!(with_token, [] as [&serde_json::Value; 0]);
     for pod in with_token {
         let selector = &pod["nodeSelector"]["node-role.kubernetes.io/control-plane"];
         assert_eq!(selector, "", "{pod}");

@@ -57,8 +57,8 @@ fn drains_a_preempted_node_and_removes_only_its_own_cordon() {
     ];
     assert_eq!(changes("TRUE", &json!({})), expected);
     let mut cordoned = json!({ "spec": { "unschedulable": true } });
-    assert!(changes("FALSE", &cordoned).is_empty());
+    assert_eq!(changes("FALSE", &cordoned), [] as [String; 0]);
     cordoned["metadata"] = json!({ "annotations": { "inferadb.com/preempted": "true" } });
-    assert!(changes("", &cordoned).is_empty());
+    assert_eq!(changes("", &cordoned), [] as [String; 0]);
     assert_eq!(changes("FALSE", &cordoned), [r#"{"unschedulable":false}"#]);
 }

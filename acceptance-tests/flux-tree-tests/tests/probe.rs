@@ -72,7 +72,7 @@ impl Probe {
 #[ignore = "needs jq, openssl"]
 fn names_the_hop_and_recovers_with_the_same_user() {
     let probe = Probe::start(NAME);
-    assert!(probe.check().is_empty());
+    assert_eq!(probe.check(), [] as [String; 0]);
     assert_eq!(probe.services.allowed_checks(), 1);
     let records = probe.services.records();
     for (fault, hops) in [
@@ -91,12 +91,12 @@ fn names_the_hop_and_recovers_with_the_same_user() {
     }
     probe.services.inject(None);
     probe.services.expire_sessions();
-    assert!(probe.check().is_empty());
+    assert_eq!(probe.check(), [] as [String; 0]);
     assert_eq!(probe.services.records(), records);
 
     probe.services.lose_data();
     assert_eq!(probe.check(), ["control"]);
-    assert!(probe.check().is_empty());
+    assert_eq!(probe.check(), [] as [String; 0]);
     probe.run(r#"source "$SCRIPTS/client.sh"; delete_account"#);
     assert_eq!(probe.services.records(), 0);
 

@@ -177,7 +177,7 @@ fn the_probe_can_reach_every_canary_before_clients_do() {
 #[ignore = "needs flux-oracle"]
 fn a_release_only_changes_the_weights_of_its_route() {
     let canaries = of_kind(built_objects(), "prod-nyc1", "Canary");
-    assert!(!canaries.is_empty());
+    assert_ne!(canaries, [] as [&serde_json::Value; 0]);
     for canary in canaries {
         for option in ["sessionAffinity", "mirror"] {
             assert!(canary["spec"]["analysis"][option].is_null(), "{option}");
@@ -221,7 +221,7 @@ fn no_layer_before_apps_has_the_default_check_for_what_can_break_later() {
 fn only_policies_that_deny_are_copied_to_the_api_server() {
     for cluster in clusters() {
         let policies = of_kind(built_objects(), cluster, "ValidatingPolicy");
-        assert!(!policies.is_empty());
+        assert_ne!(policies, [] as [&serde_json::Value; 0]);
         for policy in policies {
             let is_copied =
                 policy["spec"]["autogen"]["validatingAdmissionPolicy"]["enabled"] == true;

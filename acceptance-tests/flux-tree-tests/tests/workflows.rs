@@ -33,7 +33,7 @@ fn steps() -> Vec<(String, Json)> {
         let steps = jobs.filter_map(|job| job["steps"].as_array()).flatten();
         all.extend(steps.map(|step| (name.clone(), step.clone())));
     }
-    assert!(!all.is_empty());
+    assert_ne!(all, [] as [(std::string::String, serde_json::Value); 0]);
     all
 }
 
@@ -146,7 +146,10 @@ fn self_hosted_runners_are_checked_before_they_log_in() {
         let runner = job["runs-on"].to_string();
         runner.contains("vars.") || runner.contains("self-hosted")
     });
-    assert!(!jobs.is_empty());
+    assert_ne!(
+        jobs,
+        [] as [(std::string::String, serde_json::Value, serde_json::Value); 0]
+    );
     for (file, _, job) in jobs {
         assert_eq!(job["steps"][1]["run"], "scripts/check-runner.sh", "{file}");
     }
@@ -299,7 +302,10 @@ fn every_command_of_the_drill_can_use_digitalocean() {
             .as_str()
             .is_some_and(|run| run.starts_with("flux-inferadb drill"))
     });
-    assert!(!commands.is_empty());
+    assert_ne!(
+        commands,
+        [] as [(std::string::String, serde_json::Value); 0]
+    );
     for name in [
         "DIGITALOCEAN_TOKEN",
         "SPACES_ACCESS_KEY_ID",

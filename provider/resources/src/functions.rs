@@ -105,7 +105,7 @@ pub(crate) struct CiliumPatches {
 
 macro_rules! patch {
     ($path:literal) => {
-        include_str!(concat!("../../terraform/talos/patches/", $path))
+        include_str!(concat!("../../../terraform/talos/patches/", $path))
     };
 }
 

@@ -105,11 +105,11 @@ fn large_patches_take_less_than_a_cpu_minute() {
         },
     );
     assert!(config.is_equivalent(&config.clone(), &version(TALOS)));
-    assert!(
+    assert_eq!(
         MachineConfig::parse(config.to_yaml(), &version(TALOS))
             .unwrap()
-            .fingerprint()
-            == config.fingerprint()
+            .fingerprint(),
+        config.fingerprint()
     );
 }
 

@@ -54,7 +54,7 @@ fn accepts_and_rejects_configs_like_real_nodes() {
     let version = TalosVersion::parse("v1.8.0").unwrap();
     let responses = responses();
     let configs = entries(&Path::new(RECORDINGS).join("configs"));
-    assert!(!configs.is_empty());
+    assert_ne!(configs, [] as [std::path::PathBuf; 0]);
     for file in configs {
         let name = file.file_stem().unwrap().to_str().unwrap().to_owned();
         let codes = &responses[&name];

@@ -9,10 +9,9 @@ use crate::checkout::{files, read};
 pub(crate) struct Pin {
     pub(crate) file: String,
     pub(crate) line: usize,
-    pub(crate) version: String,
 }
 
-/// Returns every version of three numbers that is a value or the tag of an image.
+/// Returns every line with a version of three numbers that is a value or the tag of an image.
 pub(crate) fn pins() -> Vec<Pin> {
     let version =
         Regex::new(r#"(?:: ["']?|[a-z]:)(v?\d+\.\d+\.\d+(?:-[\w.]+)?)(?:$|["' ,@])"#).unwrap();
@@ -33,12 +32,10 @@ pub(crate) fn pins() -> Vec<Pin> {
             if is_inferadb || (has_chart_from_git && text.trim_start().starts_with("version:")) {
                 continue;
             }
-            let found = version.captures_iter(text.split('#').next().unwrap());
-            pins.extend(found.map(|found| Pin {
-                file: file.clone(),
-                line,
-                version: found[1].to_owned(),
-            }));
+            if version.is_match(text.split('#').next().unwrap()) {
+                let file = file.clone();
+                pins.push(Pin { file, line });
+            }
         }
     }
     assert!(pins.len() > 40, "{pins:?}");

@@ -129,7 +129,7 @@ async fn kubectl_renews_an_expired_certificate(kind: Kind) {
     let health = ask(&workspace, id.clone(), CheckHealth {}).await.unwrap();
     assert_eq!(health.etcd_healthy.message, "3 of 3 members are healthy.");
     assert_eq!(health.etcd_members, Some((3, 3)));
-    assert!(health.missing_nodes.is_empty());
+    assert_eq!(health.missing_nodes, [] as [String; 0]);
     for condition in [
         health.etcd_healthy,
         health.nodes_ready,

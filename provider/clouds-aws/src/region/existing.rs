@@ -369,7 +369,7 @@ mod tests {
             .available_ip_address_count(free)
             .build();
         let problem = check_subnet(&network, topology, zone, "subnet-1", Some(&subnet), tables);
-        problem.map(|(summary, _)| summary).unwrap_or_default()
+        problem.map_or_default(|(summary, _)| summary)
     }
 
     fn problem(zone: &str, free: i32, tables: &[RouteTable]) -> String {

@@ -498,11 +498,7 @@ async fn imports_existing_notes() {
         .await
         .unwrap()
         .into_inner();
-    assert_eq!(
-        response.imported_resources,
-        [] as [inferadb_tf_provider_protocol::tfplugin5::import_resource_state::ImportedResource;
-            0]
-    );
+    assert_eq!(response.imported_resources, []);
     assert!(format_diagnostics(&response.diagnostics).starts_with("error: Note not found."));
 }
 

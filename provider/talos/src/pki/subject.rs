@@ -112,7 +112,7 @@ mod tests {
             let (_, ca_der) = pem_decode(&ca.crt, "CA").unwrap();
             let (_, der) = pem_decode(&pair.crt, "client certificate").unwrap();
             let (rest, certificate) = parse_x509_certificate(&der).unwrap();
-            assert_eq!(rest, []);
+            assert_eq!(rest, b"");
             certificate
                 .verify_signature(Some(
                     parse_x509_certificate(&ca_der).unwrap().1.public_key(),

@@ -129,8 +129,7 @@ async fn respond(
         .into_body()
         .collect()
         .await
-        .map(http_body_util::Collected::to_bytes)
-        .unwrap_or_default();
+        .map_or_default(http_body_util::Collected::to_bytes);
     let (code, object) = state.lock().unwrap().respond(&method, &path, &query, &body);
     let response = Response::builder()
         .status(StatusCode::from_u16(code).unwrap())

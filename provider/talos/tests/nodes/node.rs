@@ -188,8 +188,7 @@ async fn respond(
         .into_body()
         .collect()
         .await
-        .map(http_body_util::Collected::to_bytes)
-        .unwrap_or_default();
+        .map_or_default(http_body_util::Collected::to_bytes);
     shared.calls.lock().unwrap().push(method.clone());
     // The first five bytes contain the length of the message.
     let request = body.get(5..).unwrap_or_default();

@@ -19,6 +19,6 @@ async fn finds_objects_of_apis_that_the_new_version_has_removed() {
         in_use(Some(1), 32).await,
         ["podschedulingcontexts.v1alpha3.resource.k8s.io"]
     );
-    assert!(in_use(Some(0), 32).await.is_empty());
+    assert_eq!(in_use(Some(0), 32).await, [] as [String; 0]);
     assert!(in_use(None, 32).await.is_empty(), "the API is disabled");
 }

@@ -171,7 +171,10 @@ mod tests {
         assert_eq!(parallel_map_short(&items, 8, |item| item * 2), expected);
         assert_eq!(parallel_map_short(&items, 2000, |item| item * 2), expected);
         assert_eq!(parallel_map_waiting(items, 4, |item| item * 2), expected);
-        assert!(parallel_map_waiting(Vec::new(), 1, |item: usize| item).is_empty());
+        assert_eq!(
+            parallel_map_waiting(Vec::new(), 1, |item: usize| item),
+            [] as [usize; 0]
+        );
     }
 
     #[test]
