@@ -154,6 +154,7 @@ elsewhere:
   trial.rs: [allowed_client_cidrs]
   workflows.rs: [ci.runner, ci.tool]
   the plugin's tests of smoke: [accepted_bugs]
+  the plugin's tests of stored repositories: [format]
   the plugin's tests of Flux objects:
     - agent_repository
     - alerts

@@ -69,8 +69,8 @@ pub(super) fn resize_and_replace(view: &View<'_>) -> Rule {
     let outdated = view
         .going_as(Removal::Outdated)
         .find(|machine| machine.is_control_plane());
-    // A cloud that rebuilds machines, such as Docker, cannot have two machines for one node. So the
-    // old machine has to go first.
+    // A cloud that rebuilds machines cannot have two machines for one node. So the old machine has
+    // to go first.
     if view.spec.rebuilds_machines {
         remove(view, Removal::Outdated)?;
     } else {

@@ -186,8 +186,8 @@ fn replace_some(
 ) -> Rule {
     let outdated = going(view, Removal::Outdated)
         .filter(|machine| machine.node.pool == *name && filter(machine));
-    // A cloud that rebuilds machines, such as Docker, cannot have two machines for one node. The
-    // old machines go first, one at a time, because each removal takes capacity away.
+    // A cloud that rebuilds machines cannot have two machines for one node. The old machines go
+    // first, one at a time, because each removal takes capacity away.
     if view.spec.rebuilds_machines {
         return view.roll(Action::Remove(Removal::Outdated), outdated.take(1));
     }

@@ -14,7 +14,7 @@ use inferadb_environment::{Environment, Release};
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output;
 
-use crate::Command;
+use crate::cli::Command;
 use crate::clients::inventory::RepositoryArgs;
 use crate::clients::releases;
 pub use command_line::CommandLine;
