@@ -120,9 +120,7 @@ pub(super) fn a_kubelet_cannot_pose_as_the_api_server(cluster: &Cluster) {
     wait_until_refused(|| ask("127.0.0.1"), reason);
     for name in [
         "::1",
-        "::ffff:127.0.0.1",
         "10.96.0.1",
-        "::ffff:10.96.0.1",
         "localhost",
         "LocalHost",
         "kubernetes",
@@ -130,6 +128,12 @@ pub(super) fn a_kubelet_cannot_pose_as_the_api_server(cluster: &Cluster) {
         "*.default.svc",
     ] {
         assert_refused(&ask(name), reason);
+    }
+    // An API server that Go 1.27 has compiled refuses to parse these, before it asks the policy.
+    for name in ["::ffff:127.0.0.1", "::ffff:10.96.0.1"] {
+        let error = ask(name).unwrap_err();
+        let reasons = [reason, "IPv4-mapped IPv6 address"];
+        assert!(reasons.iter().any(|text| error.contains(text)), "{error}");
     }
     // One in 100,000 random keys and signatures matches a pattern. A kubelet tries again, too.
     for name in ["sick.ec2.internal", "kubernetes-general-0", "203.0.113.127"] {
