@@ -55,7 +55,15 @@ impl Environment {
             let own = json!((*release != self.settings().release).then_some(release));
             return yaml_edit::set(&file, &text, &["regions", &region.name, "release"], &own);
         }
-        text = yaml_edit::set(&file, &text, &["release"], &json!(release))?;
+        let (old, new) = (json!(self.settings().release), json!(release));
+        // Replacing the whole mapping would drop the user's comments in it.
+        if let (Some(old_keys), Some(new_keys)) = (old.as_object(), new.as_object()) {
+            for key in new_keys.keys().chain(old_keys.keys()) {
+                text = yaml_edit::set(&file, &text, &["release", key], &new[key])?;
+            }
+        } else {
+            text = yaml_edit::set(&file, &text, &["release"], &new)?;
+        }
         for region in self.regions() {
             let path = ["regions", &region.name, "release"];
             text = yaml_edit::set(&file, &text, &path, &Json::Null)?;

@@ -134,6 +134,14 @@ fn edits(values: &Json) -> Vec<(Vec<&str>, Json)> {
     edits
 }
 
+/// Returns a key of these values that the plugins of format 2 refuse.
+fn key_after_format_2(values: &Json) -> Option<String> {
+    const LIMIT: &str = "container_memory_gib";
+    let mut apps = values["apps"].as_object()?.iter();
+    let (name, _) = apps.find(|(_, app)| app["quota"].get(LIMIT).is_some())?;
+    Some(format!("apps.{name}.quota.{LIMIT}"))
+}
+
 /// Returns the text of an environment's file in the newest format that this plugin and the plugins
 /// of all its releases read, and that format.
 pub(crate) fn for_releases(
@@ -158,6 +166,10 @@ pub(crate) fn for_releases(
         (_, 1) => format!(
             "that release only reads format 1, which {environment} has left. If you have applied \
              the upgrade in no region, revert its commit. Otherwise, choose a later release."
+        ),
+        (_, WITHOUT_KEY) if let Some(key) = key_after_format_2(&values) => format!(
+            "that release does not know the key `{key}`. Remove the key, which limits containers \
+             to 2 GiB of memory unless they set a limit, or choose a later release."
         ),
         _ => {
             let text = migrate_text(tree, environment, file, text)?;

@@ -97,6 +97,30 @@ fn an_upgrade_writes_the_old_defaults_and_names_the_other_steps() {
 }
 
 #[test]
+fn an_upgrade_keeps_the_comments_in_the_release() {
+    let checkout = Checkout::of(2, PRODUCTION);
+    let file = checkout.file();
+    let commit = checkout.values()["release"]["commit"].take();
+    let line = format!("  commit: {}", commit.as_str().unwrap());
+    let commented = format!("  # Staging runs it first.\n{line} # ask on-call");
+    checkout.user.edit(&file, &line, &commented);
+    checkout.upgrade();
+    assert_eq!(checkout.values()["release"], checkout.user.release());
+    let text = &checkout.user.files()[&file];
+    for comment in ["# Staging runs it first.", "# ask on-call"] {
+        assert!(text.contains(comment), "{text}");
+    }
+}
+
+#[test]
+fn going_back_is_refused_for_a_key_that_the_release_does_not_know() {
+    let checkout = Checkout::of(1, PRODUCTION);
+    checkout.upgrade();
+    let line = format!("upgrade ENV --to {}", install_release_of(&checkout, 2));
+    assert_refuses(&checkout, &line, "`apps.shop.quota.container_memory_gib`");
+}
+
+#[test]
 fn only_upgrade_and_init_leave_format_1() {
     let checkout = Checkout::of(1, DEV);
     let file = checkout.file();
