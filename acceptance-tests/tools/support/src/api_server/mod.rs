@@ -4,6 +4,7 @@
 mod kubectl;
 
 use std::fs;
+use std::hash::{BuildHasher as _, RandomState};
 use std::net::TcpListener;
 use std::path::Path;
 use std::process::Command;
@@ -186,9 +187,16 @@ pub fn wait_until(what: &str, mut check: impl FnMut() -> Result<(), String>) {
 }
 
 /// Returns unused ports. Keeps all of them open until the end, so that they are different.
+///
+/// They are below the ephemeral range. In that range, the kernel can give a port to any other
+/// test's connection before the server listens on it.
 fn free_ports<const N: usize>() -> [u16; N] {
+    let listen = |attempt: u8| {
+        let offset = u16::try_from(RandomState::new().hash_one(attempt) % 15_000).unwrap();
+        TcpListener::bind(("127.0.0.1", 15_000 + offset)).ok()
+    };
     [(); N]
-        .map(|()| TcpListener::bind(("127.0.0.1", 0)).unwrap())
+        .map(|()| (0..u8::MAX).find_map(listen).unwrap())
         .map(|listener| listener.local_addr().unwrap().port())
 }
 
