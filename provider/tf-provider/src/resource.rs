@@ -14,6 +14,7 @@ use crate::cty::Cty;
 use crate::diagnostics::{Diagnostic, Diagnostics};
 use crate::model::{BlockValue, Model};
 use crate::private;
+use crate::runner::Clock;
 use crate::timeouts::{DefaultTimeouts, Timeouts};
 use crate::value::Value;
 
@@ -213,8 +214,9 @@ pub struct ApplyContext<R: Resource + ?Sized> {
     /// Cancelled when the user interrupts Terraform. Use it to stop tasks that you spawn. The
     /// operation's own future is dropped.
     pub stop: CancellationToken,
-    /// When the operation times out.
+    /// When the operation times out, unless it calls [`ApplyContext::without_timeout`].
     pub deadline: Instant,
+    pub(crate) clock: Clock,
     pub(crate) warnings: Warnings,
     /// The state at the last checkpoint.
     pub(crate) checkpoint: Mutex<Option<EncodedState>>,
@@ -244,6 +246,18 @@ impl<R: Resource> ApplyContext<R> {
                     .bug(),
             ),
         }
+    }
+
+    /// Runs a wait that does not count for the timeout, such as a wait for another resource. Something
+    /// else must limit the wait.
+    pub async fn without_timeout<T>(&self, wait: impl Future<Output = T>) -> T {
+        self.clock.paused(wait).await
+    }
+
+    /// Returns when the operation times out, after the calls of [`ApplyContext::without_timeout`]
+    /// so far.
+    pub fn deadline_after_waits(&self) -> Instant {
+        self.clock.deadline()
     }
 
     /// Shows a warning.

@@ -4,7 +4,7 @@ use std::future::Future;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use tokio::sync::oneshot;
+use tokio::sync::{oneshot, watch};
 use tokio_util::sync::CancellationToken;
 
 use crate::diagnostics::{Diagnostic, Diagnostics};
@@ -36,6 +36,15 @@ impl Runner<'_> {
         &self,
         future: impl Future<Output = Result<T, Diagnostics>>,
     ) -> Result<T, Diagnostics> {
+        self.run_until(&Clock::new(self.deadline()), future).await
+    }
+
+    /// Like [`Runner::run`], with a timeout that the future can pause.
+    pub(crate) async fn run_until<T>(
+        &self,
+        clock: &Clock,
+        future: impl Future<Output = Result<T, Diagnostics>>,
+    ) -> Result<T, Diagnostics> {
         let Self {
             description,
             advice,
@@ -48,20 +57,61 @@ impl Runner<'_> {
             () = stop.cancelled() => {
                 Err(Diagnostic::error("Interrupted").detail(format!("{description} was interrupted. {advice}")).into())
             }
-            result = tokio::time::timeout(*timeout, panics::catch_panic(description, future)) => match result {
-                Ok(Ok(result)) => result,
-                Ok(Err(crash_error)) => {
-                    Err(Diagnostic { detail: format!("{} {advice}", crash_error.detail), ..crash_error }.into())
+            result = panics::catch_panic(description, future) => result.unwrap_or_else(|crash_error| {
+                Err(Diagnostic { detail: format!("{} {advice}", crash_error.detail), ..crash_error }.into())
+            }),
+            () = clock.expired() => {
+                let mut detail = format!("{description} did not complete within {}. {advice}", format_duration(*timeout));
+                if let Some(timeout_advice) = self.timeout_advice {
+                    detail = format!("{detail} {timeout_advice}");
                 }
-                Err(_elapsed) => {
-                    let mut detail = format!("{description} did not complete within {}. {advice}", format_duration(*timeout));
-                    if let Some(timeout_advice) = self.timeout_advice {
-                        detail = format!("{detail} {timeout_advice}");
-                    }
-                    Err(Diagnostic::error("Timeout").detail(detail).into())
-                }
-            },
+                Err(Diagnostic::error("Timeout").detail(detail).into())
+            }
         }
+    }
+}
+
+/// The deadline of an operation, and since when its timeout is paused.
+pub(crate) struct Clock(watch::Sender<(Instant, Option<Instant>)>);
+
+impl Clock {
+    pub(crate) fn new(deadline: Instant) -> Self {
+        Self(watch::Sender::new((deadline, None)))
+    }
+
+    pub(crate) fn deadline(&self) -> Instant {
+        self.0.borrow().0
+    }
+
+    /// Runs `wait`, and moves the deadline by the time that it takes.
+    pub(crate) async fn paused<T>(&self, wait: impl Future<Output = T>) -> T {
+        self.0
+            .send_modify(|(_, pause)| *pause = Some(Instant::now()));
+        let _pause = Pause(self);
+        wait.await
+    }
+
+    async fn expired(&self) {
+        let mut changes = self.0.subscribe();
+        loop {
+            let (deadline, pause) = *changes.borrow_and_update();
+            tokio::select! {
+                biased;
+                _ = changes.changed() => {}
+                () = tokio::time::sleep_until(deadline.into()), if pause.is_none() => return,
+            }
+        }
+    }
+}
+
+/// Resumes the timeout, also if the wait is dropped.
+struct Pause<'a>(&'a Clock);
+
+impl Drop for Pause<'_> {
+    fn drop(&mut self) {
+        self.0.0.send_modify(|(deadline, pause)| {
+            *deadline += pause.take().map_or_default(|since| since.elapsed());
+        });
     }
 }
 
@@ -101,6 +151,20 @@ pub(crate) async fn run_blocking<T: Send + 'static>(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test]
+    async fn a_pause_does_not_count_for_the_timeout() {
+        let clock = Clock::new(Instant::now());
+        let before = clock.deadline();
+        let wait = Duration::from_millis(20);
+        tokio::select! {
+            biased;
+            () = clock.paused(tokio::time::sleep(wait)) => {}
+            () = clock.expired() => panic!("the timeout has not paused"),
+        }
+        assert!(clock.deadline() >= before + wait / 2);
+        clock.expired().await;
+    }
 
     #[tokio::test]
     async fn blocking_functions_have_a_timeout() {

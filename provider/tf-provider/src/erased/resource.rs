@@ -20,7 +20,7 @@ use crate::diagnostics::{Diagnostic, Diagnostics};
 use crate::model::{BlockValue, Model, decode};
 use crate::path::Path;
 use crate::resource::{ApplyContext, EncodedState, Resource};
-use crate::runner::Runner;
+use crate::runner::{Clock, Runner};
 use crate::schema::Block;
 use crate::timeouts::TimeoutKind;
 use crate::transform::{keep_prior_spelling, keep_spelling, with_write_only, without_write_only};
@@ -356,15 +356,19 @@ impl<R: Resource> ResourceAdapter<R> {
             timeout,
             stop: &request_cx.stop,
         };
+        let deadline = runner.deadline();
         let cx = ApplyContext::<R> {
             provider_data: request_cx.provider_data,
             stop: request_cx.stop.clone(),
-            deadline: runner.deadline(),
+            deadline,
+            clock: Clock::new(deadline),
             warnings: Warnings::default(),
             checkpoint: Mutex::default(),
         };
         let planned = request.planned.clone();
-        let result = runner.run(self.apply_change(&cx, action, request)).await;
+        let result = runner
+            .run_until(&cx.clock, self.apply_change(&cx, action, request))
+            .await;
         let mut diagnostics = cx.warnings.take();
         let EncodedState { state, private } = result.unwrap_or_else(|errors| {
             diagnostics.extend(errors);
