@@ -73,6 +73,8 @@ pub struct Config {
     pub patch: u8,
     pub reboot_patch: u8,
     pub network_patch: u8,
+    /// The settings of kube-proxy.
+    pub addon_patch: u8,
     /// The oldest version of Talos that accepts the patches.
     pub patches_need: u8,
     pub labels: u8,
@@ -139,6 +141,7 @@ impl Change {
         }),
         Self("reboot patch", |it| it.reboot_patch += 1),
         Self("network patch", |it| it.network_patch += 1),
+        Self("add-on patch", |it| it.addon_patch += 1),
         Self("bad control-plane patch", |it| {
             it.control_plane.defect = Some(Defect::Kubelet);
         }),
@@ -235,6 +238,7 @@ impl Config {
             patch: 0,
             reboot_patch: 0,
             network_patch: 0,
+            addon_patch: 0,
             patches_need: 0,
             labels: 0,
             disk: 0,

@@ -90,6 +90,8 @@ pub(crate) struct MachineConfig {
     pub(crate) patch: u8,
     pub(crate) reboot_patch: u8,
     pub(crate) network_patch: u8,
+    /// `None` on workers.
+    pub(crate) addon_patch: Option<u8>,
     pub(crate) is_unconfirmed: bool,
     pub(crate) taint: u8,
     pub(crate) needs_talos: u8,
@@ -234,6 +236,7 @@ impl Template {
                 patch: config.patch,
                 reboot_patch: config.reboot_patch,
                 network_patch: config.network_patch,
+                addon_patch: (pool == Pool::ControlPlane).then_some(config.addon_patch),
                 is_unconfirmed: false,
                 taint: nodes.taint,
                 needs_talos: config.patches_need,

@@ -4,8 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use planner::{
-    Affinity, Budget, Component, ConfigChange, Disk, Etcd, Host, Issuer, MachineId, NodeName,
-    Observation, Phase, Power, Task, Trust, Volume, Workloads,
+    Addon, Addons, Affinity, Budget, Component, ConfigChange, Disk, Etcd, Host, Issuer, MachineId,
+    NodeName, Observation, Phase, Power, Task, Trust, Volume, Workloads,
 };
 
 use crate::config::{Config, Pod, Pool, Zone, supported_kubernetes, version};
@@ -20,6 +20,7 @@ pub(crate) struct Provider {
     pub(crate) is_applying: bool,
     pub(crate) completed: BTreeSet<Task>,
     pub(crate) has_applied_groups: bool,
+    pub(crate) outdated_addons: Addons,
     pub(crate) created: Vec<Id>,
     pub(crate) started: Vec<Id>,
     pub(crate) zones: BTreeMap<(Pool, u8), Zone>,
@@ -90,6 +91,7 @@ impl Provider {
             is_applying: false,
             completed: BTreeSet::new(),
             has_applied_groups: false,
+            outdated_addons: Addons::new(),
             created: Vec::new(),
             started: Vec::new(),
             zones,
@@ -161,7 +163,11 @@ impl Provider {
             .zones
             .iter()
             .filter(|(place, _)| !world.any(|machine| machine.id.place() == **place));
-        Observation {
+        let mut lagging_addons = self.outdated_addons.clone();
+        lagging_addons
+            .extend((world.has_addon_mark && world.api_responds()).then_some(Addon::KubeProxy));
+        let observed = Observation {
+            lagging_addons,
             phase: match world.applied {
                 Some(_) => Phase::Running,
                 None => Phase::Creating {
@@ -212,7 +218,9 @@ impl Provider {
             misplaced: BTreeSet::new(),
             has_leftovers: self.is_applying || (world.lost_nodes > 0 && world.api_responds()),
             completed: self.completed.clone(),
-        }
+        };
+        self.outdated_addons = observed.outdated_addons();
+        observed
     }
 
     fn host(&self, machine: &Machine) -> Host {
@@ -340,6 +348,9 @@ impl Provider {
             }),
             accepts_config: running.is_none() || image.talos >= specified.config.needs_talos,
             keeps_api_server: false,
+            changed_addons: running
+                .filter(|running| running.addon_patch != specified.config.addon_patch)
+                .map_or_default(|_| [Addon::KubeProxy].into()),
             has_unconfirmed_config: running.is_some_and(|it| it.is_unconfirmed),
             trust: match running {
                 _ if !self.rotates() => Trust::New,

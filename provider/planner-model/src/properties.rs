@@ -401,6 +401,12 @@ pub(crate) fn check_result(
         world.manifests != config.kubernetes,
         "kube-proxy has another version",
     )?;
+    forbid(
+        world.addon_patch != Some(config.addon_patch)
+            && !world.has_missed_addon_mark
+            && !world.is_etcd_full,
+        "kube-proxy has other settings",
+    )?;
     Property::Credentials.forbids(
         world.ca_of_snapshot != provider.new_ca,
         "the newest snapshot has the revoked CAs",

@@ -22,6 +22,12 @@ pub struct World {
     pub(crate) has_restored_objects: bool,
     /// The version of Kubernetes in kube-proxy's manifest.
     pub(crate) manifests: u8,
+    /// The settings in kube-proxy's objects.
+    pub(crate) addon_patch: Option<u8>,
+    /// Whether the cluster has the note that these objects are outdated.
+    pub(crate) has_addon_mark: bool,
+    /// Whether an apply has changed their settings while it could not write the note.
+    pub(crate) has_missed_addon_mark: bool,
     /// The CA that system pods have read.
     pub(crate) ca_of_pods: u8,
     /// The CA that a restore of the newest snapshot brings back.

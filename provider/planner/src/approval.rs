@@ -33,6 +33,8 @@ pub struct Approval {
     pub removed_paths: BTreeSet<String>,
     /// Whether the plan ends before a step that exceeds the limit of disruption.
     pub is_partial: bool,
+    /// Whether a step of the plan [disrupts](Step::disrupts) the cluster.
+    pub disrupts: bool,
     /// The lines that the user has seen.
     pub outline: Outline,
 }
@@ -49,6 +51,7 @@ impl Approval {
         }
         for planned in &plan.steps {
             approval.interrupts_api |= planned.interrupts_api;
+            approval.disrupts |= planned.step.disrupts();
             match &planned.step {
                 Step::Nodes {
                     action, targets, ..

@@ -330,6 +330,11 @@ impl<'a> Writer<'a> {
             Step::Task(Task::AwaitReverts) => {
                 "Wait until Talos reverts the network settings that an interrupted apply has tried"
             }
+            Step::Task(Task::UpdateAddons) => {
+                let addons = self.observed.outdated_addons();
+                let names: Vec<String> = addons.iter().map(ToString::to_string).collect();
+                &format!("Update and restart {}", names.join(", "))
+            }
             Step::Task(Task::Bootstrap) => "Bootstrap etcd",
             Step::Task(Task::Snapshot) => "Take a snapshot of etcd",
             Step::Task(Task::SnapshotWithNewCas) => "Take a snapshot of etcd with the new CAs",

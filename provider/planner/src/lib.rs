@@ -8,6 +8,7 @@
 //! Start reading at `rules`, which has the order of all changes. [`listed`] has the rules for
 //! machines that the user lists, and that no cloud creates.
 
+mod addon;
 mod approval;
 mod describe;
 mod identity;
@@ -29,6 +30,7 @@ mod workloads;
 
 pub use semver::Version;
 
+pub use self::addon::{Addon, Addons};
 pub use self::approval::Approval;
 pub use self::identity::{MachineId, Trust};
 pub use self::observation::{

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
+use crate::addon::Addons;
 use crate::identity::{MachineId, Trust};
 use crate::spec::NodeName;
 use crate::workloads::Workloads;
@@ -38,6 +39,8 @@ pub struct Observation {
     pub workloads: Workloads,
     /// Whether the cluster moves to new CAs.
     pub rotates_cas: bool,
+    /// The add-ons whose objects may lag behind machine configs that are already current.
+    pub lagging_addons: Addons,
     /// Whether objects of deleted machines may be left.
     pub has_leftovers: bool,
     /// The unhealthy machines that the plan of the running apply has left alone.
@@ -69,6 +72,10 @@ pub enum Task {
     PrepareKubernetes,
     /// Updates kube-proxy and the other manifests that depend on the version of Kubernetes.
     UpdateManifests,
+    /// Notes in the cluster which add-ons are outdated.
+    MarkAddons,
+    /// Updates the objects of the outdated add-ons, waits for their pods, and removes the note.
+    UpdateAddons,
     /// Restarts the system pods that know only the old CA. No node can join without them.
     RestartSystemPods,
     /// Restarts the other clients of the Kubernetes API that know only the old CA.
@@ -138,6 +145,8 @@ pub struct Machine {
     pub accepts_config: bool,
     /// Whether the specified config differs only in settings that restart no API server.
     pub keeps_api_server: bool,
+    /// The add-ons for which the specified config has other settings or a newer version.
+    pub changed_addons: Addons,
     /// Whether it runs network settings that an interrupted apply has tried, and Talos will revert.
     pub has_unconfirmed_config: bool,
     /// The CAs in its machine config.
@@ -186,7 +195,7 @@ pub enum Etcd {
 }
 
 /// A component of Kubernetes, in the order of an upgrade.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Component {
     /// kube-apiserver.
     ApiServer,
@@ -200,8 +209,8 @@ pub enum Component {
     Kubelet,
 }
 
-/// What it takes to give a machine the specified config.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+/// What it takes to give a machine the specified config, from the least to the most.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum ConfigChange {
     /// It has that config.
     None,
@@ -337,6 +346,13 @@ impl Observation {
     /// Returns the machine with this ID.
     pub fn machine(&self, id: &MachineId) -> Option<&Machine> {
         self.machines.iter().find(|machine| machine.id == *id)
+    }
+
+    /// Returns the add-ons whose objects need an update.
+    pub fn outdated_addons(&self) -> Addons {
+        let changed = self.machines.iter().map(|machine| &machine.changed_addons);
+        let all = changed.chain([&self.lagging_addons]);
+        all.flatten().copied().collect()
     }
 
     /// Returns the number of etcd members that count for the quorum.

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, HashSet};
 
 use semver::Version;
 
+use crate::addon::Addons;
 use crate::identity::MachineId;
 use crate::observation::{
     Component, ConfigChange, Disk, Etcd, Group, Issuer, Machine, Observation, Power,
@@ -14,6 +15,7 @@ use crate::step::{Action, NewNode, Step, Target};
 /// Applies a step to an observation. `number` makes the IDs of the predicted machines unique.
 pub(crate) fn apply(spec: &Spec, observed: &mut Observation, step: &Step, number: usize) {
     observed.has_leftovers = true;
+    observed.lagging_addons = observed.outdated_addons();
     match step {
         Step::Create { nodes, kubernetes } => {
             observed.machines.extend(
@@ -116,6 +118,7 @@ fn change(spec: &Spec, machine: &mut Machine, action: Action, target: &Target) {
         }
         Action::Configure(_) => {
             machine.config = ConfigChange::None;
+            machine.changed_addons.clear();
             machine.trust = target.trust;
         }
         Action::SetVersion(component) => drop(
@@ -191,6 +194,7 @@ fn new_machine(spec: &Spec, new: &NewNode, kubernetes: &Version, number: usize) 
         config: ConfigChange::None,
         accepts_config: true,
         keeps_api_server: false,
+        changed_addons: Addons::new(),
         has_unconfirmed_config: false,
         trust: new.trust,
         accepts_revoked_cas: false,

@@ -181,6 +181,22 @@ impl Step {
         }
     }
 
+    /// Returns whether it can harm what runs in a cluster. A change in place counts too, because a
+    /// bad patch needs no reboot to break a node. Adding or starting nodes does not.
+    pub fn disrupts(&self) -> bool {
+        match self {
+            Self::Nodes { action, .. } => {
+                !matches!(action, Action::Start | Action::Contact | Action::Verify)
+            }
+            Self::Task(task) => *task != Task::CleanUp,
+            Self::RollGroups { .. } | Self::RemoveGroups { .. } => true,
+            Self::Create { .. }
+            | Self::RemoveLostMembers
+            | Self::SetTargets(_)
+            | Self::ApplyGroups { .. } => false,
+        }
+    }
+
     /// Returns whether it can delete nodes of a running cluster.
     pub fn deletes_nodes(&self) -> bool {
         matches!(

@@ -64,6 +64,13 @@ impl Executor {
                 .iter_mut()
                 .for_each(|it| it.has_provider_id |= it.is_registered),
             Task::UpdateManifests => world.manifests = kubernetes,
+            Task::MarkAddons => world.has_addon_mark = true,
+            Task::UpdateAddons => {
+                let generator = world.named().find(|machine| machine.votes());
+                world.addon_patch = generator.and_then(|machine| machine.config.addon_patch);
+                world.has_addon_mark = false;
+                world.has_missed_addon_mark = false;
+            }
             Task::RestartPods => {
                 world.ca_of_pods = world
                     .named()
@@ -92,10 +99,12 @@ impl Executor {
                 .id;
             self.wait_for("a healthy node", id, Machine::runs_etcd)?;
             let restores = self.provider.config.restores;
-            let version = self.machine(id)?.config.api_server();
+            let config = self.machine(id)?.config;
+            let version = config.api_server();
             self.operate(Operation::Bootstrap, Some(id), |world| {
                 world.update(id, |machine| machine.member = Member::Voter);
                 world.has_restored_objects = restores;
+                world.addon_patch = config.addon_patch;
                 world.manifests = version.filter(|_| !restores).unwrap_or(0);
             })?;
         }

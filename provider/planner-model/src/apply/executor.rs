@@ -142,6 +142,14 @@ impl Executor {
         self.is_surprised = false;
         require(plan.steps[0].awaited_budgets.is_empty(), DISRUPTIONS)?;
         self.world.is_committed |= plan.steps[0].is_irreversible;
+        let observed = self.observed_world();
+        let is_writable = observed.api_responds() && !observed.is_etcd_full;
+        self.world.has_missed_addon_mark |= !is_writable
+            && !self.world.has_addon_mark
+            && self
+                .world
+                .addon_patch
+                .is_some_and(|patch| patch != self.provider.config.addon_patch);
         let Step::Nodes {
             action, targets, ..
         } = &plan.steps[0].step

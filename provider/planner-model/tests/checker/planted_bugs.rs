@@ -333,6 +333,17 @@ fn upgrading_without_a_snapshot() {
 }
 
 #[test]
+fn changing_an_addon_without_a_mark() {
+    finds(
+        Property::Completeness,
+        servers(1, 0),
+        &["add-on patch"],
+        INTERRUPTED,
+        |spec, observed| skipping(spec, observed, |step| *step == Step::Task(Task::MarkAddons)),
+    );
+}
+
+#[test]
 fn showing_only_the_first_step() {
     finds(
         Property::Approval,

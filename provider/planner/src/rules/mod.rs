@@ -4,6 +4,7 @@
 //! This file explains the order. Each rule explains what it protects, and `guards` has the limits
 //! that all rules share. A machine *stays* or *goes*, as `view` has decided.
 
+mod addons;
 mod control_plane;
 mod creation;
 mod groups;
@@ -37,8 +38,11 @@ pub(crate) fn next(view: &View<'_>) -> Option<Result<Step, Refusal>> {
 
 fn create(view: &View<'_>, restores: bool, may_have_etcd: bool) -> Rule {
     listed::refuse_discards(view, may_have_etcd)?;
+    addons::mark(view)?;
     creation::create_machines(view, may_have_etcd)?;
     creation::start_cluster(view, restores)?;
+    // An interrupted creation can have installed the add-ons with other settings.
+    addons::update(view)?;
     // A listed machine can have booted another image than the specified one. Its upgrade follows
     // the start of the cluster, because Talos upgrades only once etcd runs.
     if view.spec.lists_machines {
@@ -56,6 +60,8 @@ fn update(view: &View<'_>) -> Rule {
     control_plane::refuse_lost_quorum(view)?;
     versions::refuse_skew(view)?;
     listed::refuse_replacements(view)?;
+    // Before any control-plane machine gets a config, or is replaced.
+    addons::mark(view)?;
     // Before any wait, because a stopped machine never responds, and may be needed for the quorum.
     repair::start(view)?;
     // Before any change of a config, which would make settings permanent that nobody has tested.
@@ -162,6 +168,8 @@ fn roll_out(view: &View<'_>) -> Rule {
     versions::upgrade_talos(view)?;
     versions::upgrade_kubernetes(view)?;
     settings::configure_control_plane(view)?;
+    // The control plane generates the objects, and workers can need them to become ready.
+    addons::update(view)?;
     workers::recreate_lost(view)?;
     settings::configure(view)?;
     workers::attract_pods(view)?;
