@@ -141,7 +141,8 @@ impl MachineConfig {
         Self::new(documents)
     }
 
-    fn installs_flannel(&self) -> bool {
+    /// Returns whether Talos installs Flannel.
+    pub fn installs_flannel(&self) -> bool {
         let documents = self.documents();
         // Since v1.14, flannel is installed only if it has a document.
         if documents.get("KubeClusterConfig").is_some() {

@@ -108,6 +108,16 @@ impl MachineConfig {
             })
     }
 
+    /// Returns whether Talos installs CoreDNS.
+    pub fn installs_core_dns(&self) -> bool {
+        let documents = self.documents();
+        let separate = documents.get("KubeCoreDNSConfig");
+        let is_enabled = separate.and_then(|document| document.at(&["enabled"]));
+        let is_disabled = documents.cluster(&["coreDNS", "disabled"]);
+        is_enabled.and_then(ConfigValue::as_bool) != Some(false)
+            && is_disabled.and_then(ConfigValue::as_bool) != Some(true)
+    }
+
     /// Returns this config with the settings of a component from another config.
     #[must_use]
     pub fn with_component(&self, component: Component, other: &Self) -> Self {

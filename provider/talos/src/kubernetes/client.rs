@@ -19,7 +19,7 @@ use super::{Error, host_pods::network_problem};
 use crate::client::Identity;
 
 /// The name under which Kubernetes records the fields that we set (`metadata.managedFields`).
-const FIELD_MANAGER: &str = "inferadb";
+pub(super) const FIELD_MANAGER: &str = "inferadb";
 
 /// Marks nodes that a drain has cordoned.
 const DRAINED_ANNOTATION: &str = "inferadb.com/drained";

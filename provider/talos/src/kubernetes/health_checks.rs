@@ -39,6 +39,20 @@ pub enum Expectation {
     },
 }
 
+impl HealthCheck {
+    /// Returns a text that is equal for checks of the same field or condition of the same objects.
+    pub(crate) fn key(&self) -> String {
+        let (Expectation::Condition(subject) | Expectation::Field { path: subject, .. }) =
+            &self.expectation;
+        let [namespace, name] =
+            [&self.namespace, &self.name].map(|part| part.as_deref().unwrap_or("*"));
+        format!(
+            "{} {} {namespace}/{name} {subject}",
+            self.api_version, self.kind
+        )
+    }
+}
+
 impl KubernetesClient {
     /// Returns why a check fails, or `None` if it passes. It also fails if it selects no object,
     /// because a misspelled name would otherwise protect nothing.

@@ -11,6 +11,9 @@ use super::{Error, KubernetesClient, Node, NodeScope, PodStatus, pods::is_static
 /// Where the agent of a CNI installs its plugin and its config.
 const CNI_FOLDERS: [&str; 2] = ["/opt/cni/bin", "/etc/cni/net.d"];
 
+/// A label that Kubernetes gives to the pods of DaemonSets, and to no others.
+const DAEMON_SET_LABEL: &str = "pod-template-generation";
+
 /// A pod with `hostNetwork` that is not ready, and is no static pod.
 pub(crate) struct HostPod {
     /// `NAMESPACE/NAME`.
@@ -53,6 +56,21 @@ impl KubernetesClient {
         &self,
         scope: NodeScope<'_>,
     ) -> Result<Vec<HostPod>, Error> {
+        self.select_host_pods(scope, None).await
+    }
+
+    /// Like [`KubernetesClient::unready_host_pods`], but the API leaves out the pods of DaemonSets.
+    /// So the response does not grow with the number of nodes.
+    pub(crate) async fn unready_host_operators(&self) -> Result<Vec<HostPod>, Error> {
+        let labels = format!("!{DAEMON_SET_LABEL}");
+        self.select_host_pods(NodeScope::All, Some(&labels)).await
+    }
+
+    async fn select_host_pods(
+        &self,
+        scope: NodeScope<'_>,
+        labels: Option<&str>,
+    ) -> Result<Vec<HostPod>, Error> {
         let api: &Api<corev1::Pod> = &self.api_of_all_namespaces();
         let on_node = match scope {
             NodeScope::All => None,
@@ -62,6 +80,7 @@ impl KubernetesClient {
             let fields: Vec<&str> = field.into_iter().chain(on_node.as_deref()).collect();
             let parameters = ListParams {
                 field_selector: (!fields.is_empty()).then(|| fields.join(",")),
+                label_selector: labels.map(str::to_owned),
                 ..ListParams::default()
             };
             let call = || "list pods with hostNetwork".to_owned();

@@ -1,13 +1,14 @@
-//! The objects that Talos installs in Kubernetes: applying them, and the progress of a kube-proxy
-//! update.
+//! The objects that Talos installs in Kubernetes: applying them, and the progress of their
+//! rollouts.
 
-use k8s_openapi::api::apps::v1::DaemonSet;
+use k8s_openapi::api::apps::v1::{DaemonSet, Deployment};
 use kube::{
     Api,
-    api::{DynamicObject, Patch, PatchParams},
+    api::{DynamicObject, ObjectMeta, Patch, PatchParams},
     core::GroupVersionKind,
     discovery::{self, Scope},
 };
+use serde_json::{Value, json};
 
 use super::{Error, KubernetesClient};
 
@@ -18,6 +19,13 @@ const FIELD_MANAGER: &str = "talos";
 /// `talosctl upgrade-k8s` prunes them by the inventory.
 const INVENTORY_ANNOTATION: &str = "config.k8s.io/owning-inventory";
 const INVENTORY: &str = "talos-bootstrap-manifests-inventory";
+
+/// How tools that need not use server-side apply mark their objects. Flux' HelmReleases are Helm
+/// releases.
+const OWNER_ANNOTATIONS: [(&str, &str); 2] = [
+    ("meta.helm.sh/release-name", "Helm"),
+    ("argocd.argoproj.io/tracking-id", "Argo CD"),
+];
 
 /// The result of applying an object.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -30,8 +38,7 @@ pub enum Applied {
 }
 
 impl KubernetesClient {
-    /// Applies an object as `talosctl upgrade-k8s` does. Keeps objects that another tool manages
-    /// with server-side apply.
+    /// Applies an object as `talosctl upgrade-k8s` does. Keeps objects that another tool manages.
     pub async fn apply_manifest(
         &self,
         manifest: &DynamicObject,
@@ -55,10 +62,15 @@ impl KubernetesClient {
             }
             _ => Api::all_with(connection, &resource),
         };
-        if let Some(existing) = self.request(|| call("get"), api.get_opt(name)).await?
-            && let Some(manager) = other_manager(&existing)
-        {
-            return Ok(Applied::ManagedBy(manager));
+        if let Some(existing) = self.request(|| call("get"), api.get_opt(name)).await? {
+            if let Some(manager) = other_manager(&existing.metadata) {
+                return Ok(Applied::ManagedBy(manager));
+            }
+            if let Some(claim) = claim_created_fields(&existing.metadata) {
+                let (parameters, claim) = (PatchParams::default(), Patch::Merge(claim));
+                let claimed = api.patch(name, &parameters, &claim);
+                self.request(|| call("claim"), claimed).await?;
+            }
         }
         let mut manifest = manifest.clone();
         if in_inventory {
@@ -76,60 +88,127 @@ impl KubernetesClient {
         Ok(Applied::Done)
     }
 
-    /// Returns how many nodes run the current version of kube-proxy, as a status for the user.
-    /// `None` if all do, or if there is no kube-proxy.
-    pub async fn kube_proxy_progress(&self) -> Result<Option<String>, Error> {
-        let api = self.api::<DaemonSet>("kube-system");
-        let Some(daemon_set) = self
-            .request(
-                || "get DaemonSet kube-proxy".to_owned(),
-                api.get_opt("kube-proxy"),
-            )
-            .await?
-        else {
-            return Ok(None);
-        };
-        let status = daemon_set.status.unwrap_or_default();
-        if status.observed_generation != daemon_set.metadata.generation {
-            return Ok(Some(
-                "Kubernetes has not processed the new kube-proxy yet".to_owned(),
-            ));
-        }
-        let desired = status.desired_number_scheduled;
-        let updated = status.updated_number_scheduled.unwrap_or_default();
-        let running = updated.min(status.number_available.unwrap_or_default());
-        Ok((running < desired)
-            .then(|| format!("{running} of {desired} nodes run the new kube-proxy")))
+    /// Returns how far the rollout of a manifest is, as a status for the user. `None` if it is
+    /// complete, or if the object has no pods or does not exist.
+    pub(crate) async fn rollout_progress(
+        &self,
+        manifest: &DynamicObject,
+    ) -> Result<Option<String>, Error> {
+        let kind = kind_of(manifest);
+        let name = manifest.metadata.name.as_deref().unwrap_or_default();
+        let namespace = manifest.metadata.namespace.as_deref().unwrap_or_default();
+        let call = || format!("get {kind} {name}");
+        Ok(match kind {
+            "DaemonSet" => {
+                let api = self.api::<DaemonSet>(namespace);
+                let object = self.request(call, api.get_opt(name)).await?;
+                object.and_then(|object| daemon_set_progress(name, object))
+            }
+            "Deployment" => {
+                let api = self.api::<Deployment>(namespace);
+                let object = self.request(call, api.get_opt(name)).await?;
+                object.and_then(|object| deployment_progress(name, object))
+            }
+            _ => None,
+        })
     }
 }
 
-/// Returns another manager that has applied fields of an object. Edits with `kubectl edit` do not
-/// count.
-fn other_manager(object: &DynamicObject) -> Option<String> {
-    let mut managers = object.metadata.managed_fields.iter().flatten();
-    let is_other = |operation: Option<&str>, manager: &str| {
-        operation == Some("Apply") && manager != FIELD_MANAGER
+pub(crate) fn kind_of(manifest: &DynamicObject) -> &str {
+    manifest.types.as_ref().map_or("", |types| &types.kind)
+}
+
+fn daemon_set_progress(name: &str, daemon_set: DaemonSet) -> Option<String> {
+    let status = daemon_set.status.unwrap_or_default();
+    if status.observed_generation != daemon_set.metadata.generation {
+        return Some(format!("Kubernetes has not processed the new {name} yet"));
+    }
+    let desired = status.desired_number_scheduled;
+    let updated = status.updated_number_scheduled.unwrap_or_default();
+    let running = updated.min(status.number_available.unwrap_or_default());
+    (running < desired).then(|| format!("{running} of {desired} nodes run the new {name}"))
+}
+
+/// One available pod is enough, because a cluster can have fewer nodes than replicas that avoid
+/// each other.
+fn deployment_progress(name: &str, deployment: Deployment) -> Option<String> {
+    let status = deployment.status.unwrap_or_default();
+    let pods = status.replicas.unwrap_or_default();
+    let is_complete = status.observed_generation == deployment.metadata.generation
+        && status.updated_replicas.unwrap_or_default() == pods
+        && status.available_replicas.unwrap_or_default() >= pods.min(1);
+    (!is_complete).then(|| format!("the new pods of {name} have not replaced the old ones yet"))
+}
+
+/// Returns another tool that manages an object: one that has applied fields of it, or that has
+/// marked it as its own. Edits with `kubectl edit` do not count.
+pub(super) fn other_manager(metadata: &ObjectMeta) -> Option<String> {
+    let mut managers = metadata.managed_fields.iter().flatten();
+    let applier = managers.find(|fields| {
+        fields.operation.as_deref() == Some("Apply")
+            && fields.manager.as_deref() != Some(FIELD_MANAGER)
+    });
+    let marked = || {
+        let mut annotations = metadata.annotations.iter().flatten();
+        annotations.find_map(|(key, _)| OWNER_ANNOTATIONS.iter().find(|(mark, _)| mark == key))
     };
-    managers.find_map(|fields| {
-        fields
-            .manager
-            .clone()
-            .filter(|manager| is_other(fields.operation.as_deref(), manager))
-    })
+    let applier = applier.and_then(|fields| fields.manager.clone());
+    applier.or_else(|| marked().map(|(_, tool)| (*tool).to_owned()))
+}
+
+/// Returns the patch that makes the fields with which Talos has created an object count as applied.
+///
+/// A server-side apply removes only fields that an earlier apply has set. Otherwise, the object
+/// would keep each setting, container and volume that its new manifest no longer has. `kubectl apply
+/// --server-side` migrates its own fields in the same way.
+fn claim_created_fields(metadata: &ObjectMeta) -> Option<Value> {
+    let mut entries = metadata.managed_fields.clone()?;
+    let mut own = entries.iter_mut().filter(|fields| {
+        fields.manager.as_deref() == Some(FIELD_MANAGER) && fields.subresource.is_none()
+    });
+    let (Some(only), None) = (own.next(), own.next()) else {
+        return None;
+    };
+    let before = only.operation.replace("Apply".to_owned());
+    let version = &metadata.resource_version;
+    (before.as_deref() == Some("Update"))
+        .then(|| json!({ "metadata": { "resourceVersion": version, "managedFields": entries } }))
 }
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
+
+    #[test]
+    fn recognizes_objects_of_a_helm_release() {
+        let metadata = json!({ "annotations": { "meta.helm.sh/release-name": "cilium" } });
+        let manager = other_manager(&serde_json::from_value(metadata).unwrap());
+        assert_eq!(manager.as_deref(), Some("Helm"));
+    }
+
+    #[test]
+    fn claims_only_the_fields_that_talos_has_created() {
+        let claim = |entries: Value| {
+            let metadata = json!({ "managedFields": entries });
+            let patch = claim_created_fields(&serde_json::from_value(metadata).unwrap())?;
+            Some(patch["metadata"]["managedFields"].clone())
+        };
+        let created = json!({ "manager": "talos", "operation": "Update" });
+        let applied = json!({ "manager": "talos", "operation": "Apply" });
+        let edited = json!({ "manager": "kubectl-edit", "operation": "Update" });
+        assert_eq!(
+            claim(json!([created, edited])),
+            Some(json!([applied, edited]))
+        );
+        assert_eq!(claim(json!([applied, edited])), None);
+        assert_eq!(claim(json!([created, applied])), None);
+    }
 
     #[test]
     fn recognizes_objects_that_flux_applies() {
         let manager = |operation: &str, manager: &str| {
             let fields = json!([{ "manager": "talos", "operation": "Update" }, { "manager": manager, "operation": operation }]);
-            let object = json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "x", "managedFields": fields } });
-            other_manager(&serde_json::from_value(object).unwrap())
+            other_manager(&serde_json::from_value(json!({ "managedFields": fields })).unwrap())
         };
         assert_eq!(
             manager("Apply", "kustomize-controller").as_deref(),

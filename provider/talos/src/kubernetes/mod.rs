@@ -1,6 +1,8 @@
 //! A small Kubernetes client: whether the API is up, its nodes, evicting pods, and the objects that
 //! Talos installs. `removals` says what newer Kubernetes versions no longer have.
 
+mod addons;
+mod availability;
 mod budgets;
 mod client;
 mod error;
@@ -20,12 +22,15 @@ mod volumes;
 mod workload_pod;
 mod workloads;
 
+pub use addons::InstalledCilium;
+pub(crate) use availability::Availability;
 pub(crate) use client::UNINITIALIZED_TAINT;
 pub use client::{KubernetesClient, NO_NETWORK, Node, NodeScope};
 pub use error::Error;
 pub use failure::Failure;
 pub use health_checks::{Expectation, HealthCheck};
 pub use manifests::Applied;
+pub(crate) use manifests::kind_of;
 pub use node_watch::NodeWatch;
 pub use pod_status::{PodStatus, PodVersions, StaticPod};
 pub use pods::{Eviction, Pod};

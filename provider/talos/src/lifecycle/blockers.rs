@@ -111,12 +111,23 @@ impl Operation<'_> {
     /// Returns the failing pods that the network of the nodes with these names can depend on. An
     /// agent can wait for an operator on another node.
     pub(super) async fn pod_blockers(&self, names: &[String]) -> Vec<Blocker> {
-        let Ok(Ok(mut pods)) = timeout(
-            CALL_TIMEOUT,
-            self.kubernetes.unready_host_pods(NodeScope::All),
-        )
-        .await
-        else {
+        let list = async {
+            // A rollout waits for each node in turn. With the pods of all nodes each time, its
+            // traffic would grow with the square of the cluster's size.
+            let [name] = names else {
+                return self.kubernetes.unready_host_pods(NodeScope::All).await;
+            };
+            let (mut own, operators) = tokio::try_join!(
+                self.kubernetes.unready_host_pods(NodeScope::One(name)),
+                self.kubernetes.unready_host_operators(),
+            )?;
+            own.extend(operators.into_iter().filter(|pod| pod.node != *name));
+            Ok(own)
+        };
+        if names.is_empty() {
+            return Vec::new();
+        }
+        let Ok(Ok(mut pods)) = timeout(CALL_TIMEOUT, Box::pin(list)).await else {
             return Vec::new();
         };
         pods.retain(|pod| !pod.is_of_daemon_set || names.contains(&pod.node));

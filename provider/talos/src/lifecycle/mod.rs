@@ -5,6 +5,7 @@
 //! interrupted, run it again: it continues where it stopped. The exception is
 //! [`Operation::reboot_node`], which cannot know why it is called.
 
+mod baseline;
 mod blockers;
 mod bootstrap;
 mod cloud_controller;
@@ -36,9 +37,9 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 pub use self::{
-    blockers::Blocker, bootstrap::Bootstrap, drain::Drained, error::Error, etcd_health::EtcdHealth,
-    images::Images, kubernetes::NodeReadiness, learners::is_stranded_learner, network::Trial,
-    upgrade::Installation, upgrade::InstallerRuns,
+    baseline::Baseline, blockers::Blocker, bootstrap::Bootstrap, drain::Drained, error::Error,
+    etcd_health::EtcdHealth, images::Images, kubernetes::NodeReadiness,
+    learners::is_stranded_learner, network::Trial, upgrade::Installation, upgrade::InstallerRuns,
 };
 use crate::{client::Clients, kubernetes::KubernetesClient};
 
@@ -74,5 +75,10 @@ impl Operation<'_> {
             deadline,
             ..self.clone()
         }
+    }
+
+    /// Returns the same operation with a deadline at most `time` from now.
+    fn within(&self, time: Duration) -> Self {
+        self.with_deadline(self.deadline.min(Instant::now() + time))
     }
 }

@@ -1,5 +1,5 @@
 //! Server-side apply, with one owner per object instead of one per field, and the rollout of
-//! DaemonSets.
+//! DaemonSets and Deployments.
 
 use http::StatusCode;
 use serde_json::{Value as Json, json};
@@ -48,6 +48,7 @@ pub(super) fn apply(
         .unwrap_or_default();
     let is_own = |entry: &Json| entry["manager"] == manager && entry["operation"] == "Apply";
     patch::merge(&mut object, &body);
+    quote_quantities(&mut object);
     if let Some(existing) = &existing
         && *existing != object
         && let Some(other) = fields.iter().find(|entry| !is_own(entry))
@@ -85,9 +86,26 @@ pub(super) fn create_missing(store: &mut Store, key: Key, manifest: &Json) {
     }
     let mut object = new_object(&key);
     patch::merge(&mut object, manifest);
+    quote_quantities(&mut object);
     object["metadata"]["managedFields"] = json!([managed_by("talos", "Update")]);
     set_generation(None, &mut object);
     store.put(key, object);
+}
+
+/// Kubernetes accepts a number for a quantity, and returns it as a string.
+fn quote_quantities(value: &mut Json) {
+    match value {
+        Json::Array(items) => items.iter_mut().for_each(quote_quantities),
+        Json::Object(fields) => {
+            for (name, field) in fields {
+                if field.is_number() && ["cpu", "memory"].contains(&name.as_str()) {
+                    *field = json!(field.to_string());
+                }
+                quote_quantities(field);
+            }
+        }
+        _ => {}
+    }
 }
 
 fn new_object(key: &Key) -> Json {
@@ -142,6 +160,24 @@ pub(super) fn advance_rollout(store: &mut Store, key: &Key) {
         "numberAvailable": nodes,
         "numberReady": nodes,
         "numberMisscheduled": 0,
+    });
+    store.put(key.clone(), object);
+}
+
+/// Completes the rollout of a Deployment. Called after each read, so that clients first see the
+/// status of the previous generation.
+pub(super) fn complete_rollout(store: &mut Store, key: &Key) {
+    let is_due =
+        |object: &&Json| object["status"]["observedGeneration"] != object["metadata"]["generation"];
+    let Some(mut object) = store.get(key).filter(is_due).cloned() else {
+        return;
+    };
+    let pods = object["spec"]["replicas"].as_u64().unwrap_or(1);
+    object["status"] = json!({
+        "observedGeneration": object["metadata"]["generation"],
+        "replicas": pods,
+        "updatedReplicas": pods,
+        "availableReplicas": pods,
     });
     store.put(key.clone(), object);
 }

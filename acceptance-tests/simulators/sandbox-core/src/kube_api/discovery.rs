@@ -91,10 +91,7 @@ fn resources(group_version: &str) -> Json {
             _ => {}
         }
         resources.push(entry);
-        if matches!(
-            resource,
-            Resource::Nodes | Resource::Pods | Resource::Budgets
-        ) {
+        if resource.has_status() {
             resources.push(json!({
                 "name": format!("{}/status", resource.plural()),
                 "singularName": "",

@@ -183,6 +183,7 @@ pub(super) fn pod(
         }
         PodKind::DaemonSet => {
             metadata["ownerReferences"] = owner("apps/v1", "DaemonSet", workload, &uid());
+            metadata["labels"]["pod-template-generation"] = json!("1");
         }
         PodKind::Static => {
             let hash = format!("{:032x}", rand::random::<u128>());

@@ -252,7 +252,7 @@ fn target(path: &str) -> Target {
     };
     let part = match (resource, part) {
         (_, []) => None,
-        (Resource::Nodes | Resource::Pods | Resource::Budgets, ["status"]) => Some(Part::Status),
+        (_, ["status"]) if resource.has_status() => Some(Part::Status),
         (Resource::Pods, ["eviction"]) => Some(Part::Eviction),
         _ => return Target::Unknown,
     };

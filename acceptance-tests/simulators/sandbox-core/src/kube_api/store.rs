@@ -21,6 +21,7 @@ pub(super) enum Resource {
     Services,
     DaemonSets,
     Deployments,
+    StatefulSets,
     Roles,
     RoleBindings,
     ClusterRoles,
@@ -30,7 +31,7 @@ pub(super) enum Resource {
 }
 
 impl Resource {
-    pub(super) const ALL: [Self; 16] = [
+    pub(super) const ALL: [Self; 17] = [
         Self::Nodes,
         Self::Pods,
         Self::Namespaces,
@@ -41,6 +42,7 @@ impl Resource {
         Self::Services,
         Self::DaemonSets,
         Self::Deployments,
+        Self::StatefulSets,
         Self::Roles,
         Self::RoleBindings,
         Self::ClusterRoles,
@@ -62,6 +64,7 @@ impl Resource {
             Self::Services => ("services", "Service", "v1"),
             Self::DaemonSets => ("daemonsets", "DaemonSet", "apps/v1"),
             Self::Deployments => ("deployments", "Deployment", "apps/v1"),
+            Self::StatefulSets => ("statefulsets", "StatefulSet", "apps/v1"),
             Self::Roles => ("roles", "Role", "rbac.authorization.k8s.io/v1"),
             Self::RoleBindings => (
                 "rolebindings",
@@ -115,6 +118,14 @@ impl Resource {
                 | Self::ClusterRoleBindings
                 | Self::Definitions
                 | Self::Volumes
+        )
+    }
+
+    /// Whether the subresource `status` is served.
+    pub(super) fn has_status(self) -> bool {
+        matches!(
+            self,
+            Self::Nodes | Self::Pods | Self::Budgets | Self::Deployments
         )
     }
 

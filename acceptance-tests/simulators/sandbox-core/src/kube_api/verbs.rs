@@ -90,6 +90,8 @@ fn on_objects(
                 .ok_or_else(|| StatusError::not_found(&key))?;
             if key.resource == Resource::DaemonSets {
                 cluster.change(|store| apply::advance_rollout(store, &key));
+            } else if key.resource == Resource::Deployments {
+                cluster.change(|store| apply::complete_rollout(store, &key));
             }
             Ok(Reply::Json(StatusCode::OK, object))
         }

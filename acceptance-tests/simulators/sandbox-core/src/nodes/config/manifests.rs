@@ -9,6 +9,9 @@ use super::MachineConfig;
 const OWN: &str = "k8s.ManifestController";
 const EXTRA: &str = "k8s.ExtraManifestController";
 
+const FLANNEL_IMAGE: &str = "ghcr.io/siderolabs/flannel";
+const CORE_DNS_IMAGE: &str = "registry.k8s.io/coredns/coredns";
+
 /// A COSI resource with Kubernetes objects.
 #[derive(Clone)]
 pub(crate) struct Manifest {
@@ -76,14 +79,30 @@ impl MachineConfig {
                 ],
             ));
         }
+        if let Some(settings) = self.documents_of("KubeFlannelCNIConfig").next() {
+            let network = json!({ "Backend": { "Port": settings.get("backendPort") } });
+            let data = json!({ "net-conf.json": network.to_string() });
+            let mut agents = daemon_set("kube-flannel", FLANNEL_IMAGE);
+            if let Some(arguments) = settings.get("extraArgs") {
+                agents["spec"]["template"]["spec"]["containers"][0]["args"] = arguments.clone();
+            }
+            manifests.push(own(
+                "05-flannel",
+                vec![config_map("kube-flannel-cfg", &data), agents],
+            ));
+        }
+        let separate = self.documents_of("KubeCoreDNSConfig").next();
+        let image = separate.and_then(|settings| settings.get("image"));
+        let image = image.or_else(|| self.at(&["cluster", "coreDNS", "image"]));
+        let mut servers = daemon_set(
+            "coredns",
+            image.and_then(Value::as_str).unwrap_or(CORE_DNS_IMAGE),
+        );
+        servers["kind"] = json!("Deployment");
+        let data = json!({ "Corefile": ".:53 {\n    errors\n    forward . /etc/resolv.conf\n}\n" });
         manifests.push(own(
             "11-core-dns",
-            vec![json!({
-                "apiVersion": "v1",
-                "kind": "ConfigMap",
-                "metadata": system("coredns"),
-                "data": { "Corefile": ".:53 {\n    errors\n    forward . /etc/resolv.conf\n}\n" },
-            })],
+            vec![config_map("coredns", &data), servers],
         ));
         let inline = self
             .at(&["cluster", "inlineManifests"])
@@ -103,8 +122,10 @@ impl MachineConfig {
                     .and_then(Value::as_str)
                     .unwrap_or_default()
             };
+            let options = serde_saphyr::options! { legacy_octal_numbers: true };
             let objects: Vec<Value> =
-                serde_saphyr::from_multiple(text(content)).unwrap_or_default();
+                serde_saphyr::from_multiple_with_options(text(content), options)
+                    .unwrap_or_default();
             let objects = objects.into_iter().filter(Value::is_object).collect();
             manifests.push(Manifest::new(
                 format!("99-{}", text("name")),
@@ -125,6 +146,10 @@ impl MachineConfig {
 
 fn system(name: &str) -> Value {
     json!({ "name": name, "namespace": "kube-system" })
+}
+
+fn config_map(name: &str, data: &Value) -> Value {
+    json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": system(name), "data": data })
 }
 
 fn daemon_set(name: &str, image: &str) -> Value {
