@@ -119,10 +119,14 @@ pub(crate) struct ClusterModel {
     #[attr(optional, computed, stable)]
     pub(crate) config_patches: Value<Vec<Value<String>>>,
     /// Patches with secrets, such as registry credentials, which Terraform does not store. They are
-    /// applied after `config_patches`. Each plan compares them with the nodes, so they need no
-    /// version. To remove them from the nodes, set `[]`.
+    /// applied after `config_patches`. A plan that can read the cluster's secrets compares them with
+    /// the nodes. To remove them from the nodes, set `[]`.
     #[attr(optional, sensitive, write_only)]
     pub(crate) config_patches_wo: Value<Vec<Value<String>>>,
+    /// Version of `config_patches_wo` in all blocks. Change it with the patches, so that a plan that
+    /// cannot read the cluster's secrets shows their update. Other plans do not need it.
+    #[attr(optional)]
+    pub(crate) config_patches_wo_version: Value<i64>,
     /// Whether the state has the cluster's CA keys and tokens. With `false`, the cloud's secret store
     /// has them, and plans also work for those who cannot read it. `false` is not supported on
     /// Docker.
@@ -315,7 +319,8 @@ pub(crate) struct ClusterModel {
     #[block]
     pub(crate) worker_pool: Value<Vec<WorkerPool>>,
     /// Kubernetes objects that must be healthy before an update drains a node that is in service.
-    /// The apply waits for them for `drain_timeout`.
+    /// Those that were healthy before an update must also be healthy at its end. The apply waits for
+    /// them for `drain_timeout`.
     #[block(validate = health_checks::validate)]
     pub(crate) health_check: Value<Vec<HealthCheck>>,
     /// Snapshots of etcd in a bucket. An apply takes one before it upgrades Talos or Kubernetes, or

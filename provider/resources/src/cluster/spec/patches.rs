@@ -78,7 +78,9 @@ pub(super) fn append(
         for (index, text) in strings(list)?.into_iter().enumerate() {
             patches.push(NodePatch {
                 path: block.clone().attribute(name).element(index),
-                text: Zeroizing::new(text),
+                text: Zeroizing::new(
+                    crate::cilium::resolve_stored(&Zeroizing::new(text)).into_owned(),
+                ),
                 annotation,
             });
         }

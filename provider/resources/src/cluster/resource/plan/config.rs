@@ -292,7 +292,8 @@ fn check_patches(config: &ClusterModel, talos: &TalosVersion, diagnostics: &mut 
         };
         for (index, patch) in list.known().into_iter().flatten().enumerate() {
             let Some(text) = patch.as_str() else { continue };
-            if let Err(error) = Patch::parse(text, talos) {
+            let parse = |text: &str| Patch::parse(text, talos).map_err(|error| error.to_string());
+            if let Err(error) = crate::cilium::resolve(text).and_then(parse) {
                 diagnostics.push(
                     Diagnostic::error("Invalid machine config patch")
                         .detail(with_source(text, &error))
