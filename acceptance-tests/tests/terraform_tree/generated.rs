@@ -7,7 +7,7 @@ use test_support::{program, repository, tool};
 
 use crate::tree::{directories, read, read_yaml};
 
-fn preferred_version(component: &str) -> String {
+pub(crate) fn preferred_version(component: &str) -> String {
     let versions = read_yaml("versions.yaml");
     let version = versions[component]["preferred"].as_str();
     version

@@ -122,7 +122,7 @@ cases:
     ca_certificates: ["-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n", inferadb_cluster/config_patches, TrustedRootsConfig]
     registry_mirrors: [{ example.org: mirror.example.com/org }, inferadb_cluster/config_patches, mirror.example.com/v2/org]
     health_check: [[{ api_version: postgresql.cnpg.io/v1, kind: Cluster, condition: Ready }], inferadb_cluster/health_check]
-    regions.local.pod_encryption: [false, inferadb_cluster/control_plane/config_patches, but no encryption]
+    regions.local.pod_encryption: [false, inferadb_cluster/control_plane/config_patches, "encryption: false"]
     regions.local.image: ["example.org/talos:own", inferadb_cluster/image]
     regions.local.kubernetes_version: [1.35.1, inferadb_cluster/kubernetes_version]
     regions.local.ports: [{ "80": 9080, "443": 9443 }, inferadb_region/ports]

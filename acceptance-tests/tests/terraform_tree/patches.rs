@@ -12,6 +12,7 @@ use talos::version::{KubernetesVersion, TalosVersion};
 use test_support::machinery::Machinery;
 use test_support::versions::KUBERNETES;
 
+use crate::generated::preferred_version;
 use crate::page::{table, without_backticks};
 use crate::tree::{TreeCopy, directories, files, read, read_yaml};
 
@@ -317,6 +318,10 @@ fn patches_of_an_environment_can_be_combined() {
 async fn profiles_use_the_documented_patches() {
     let tree = TreeCopy::offline();
     let module = "modules/talos-patches";
+    let cilium = format!(
+        "apiVersion: inferadb.com/v1alpha1\nkind: Cilium\nversion: {}\n",
+        preferred_version("cilium").trim_start_matches('v')
+    );
     for profile in ENVIRONMENTS {
         for (contract, variant) in [(13, UNTIL), (14, SINCE)] {
             let variant = format!("-var=variant={}", variant.trim_end_matches('/'));
@@ -329,7 +334,10 @@ async fn profiles_use_the_documented_patches() {
                 let expected: BTreeSet<String> = documented_patches()
                     .iter()
                     .filter(|patch| patch.nodes == nodes && patch.applies_to(profile))
-                    .map(|patch| patch.text(contract))
+                    .map(|patch| match patch.path.as_str() {
+                        "common/cilium.yaml" => cilium.clone(),
+                        _ => patch.text(contract),
+                    })
                     .collect();
                 assert_eq!(actual, expected, "{profile}, {variant}");
             }

@@ -22,6 +22,13 @@ locals {
     local.is_monitored ? "production/talos-api-access.yaml" : null,
   ])
 
+  # The provider has Cilium's manifests too. A plan would print over a thousand lines of them, so it only gets their version.
+  cilium = "apiVersion: inferadb.com/v1alpha1\nkind: Cilium\nversion: ${split(" ", file("${local.patches}/common/cilium.yaml"))[2]}\n"
+  references = {
+    "common/cilium.yaml"          = local.cilium
+    "dev/cilium-unencrypted.yaml" = "${local.cilium}encryption: false\n"
+  }
+
   own       = var.directory == null ? [] : sort(fileset(var.directory, "**/*.{yaml,yml}"))
   misplaced = [for name in local.own : name if !contains([".", "control-plane"], dirname(name))]
 

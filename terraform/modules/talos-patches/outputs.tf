@@ -16,7 +16,7 @@ output "all_nodes" {
 output "control_plane" {
   description = "Patches for control-plane nodes, for `control_plane.config_patches` of the module `talos-cluster`."
   value = concat(
-    [for name in local.control_plane : file("${local.patches}/${name}")],
+    [for name in local.control_plane : lookup(local.references, name, file("${local.patches}/${name}"))],
     local.oidc,
     [for name in local.own : local.own_texts[name] if dirname(name) == "control-plane"],
   )

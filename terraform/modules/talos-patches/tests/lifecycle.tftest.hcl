@@ -6,7 +6,7 @@ variables {
 
 run "create" {
   assert {
-    condition     = length(output.all_nodes) == 6 && strcontains(output.control_plane[0], "cilium")
+    condition     = length(output.all_nodes) == 6 && strcontains(output.control_plane[0], "kind: Cilium")
     error_message = "Production must get its patches, and Cilium."
   }
 }
