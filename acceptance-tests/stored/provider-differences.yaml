@@ -3,13 +3,14 @@
 
 # The steps and the changed attributes in the plans of frozen states. No entry can allow a replacement or a reboot.
 plans:
-  # Flannel gets arguments that select the nodes' private network. That restarts the API servers, but reboots no node.
+  # Flannel gets arguments that select the nodes' private network. That restarts the API servers and Flannel, but reboots no node.
   - formats: [format-1]
     clouds: [digitalocean, metal]
     lines:
       - "inferadb_cluster.demo: 1. Update 1 node in place: control-plane-0"
       - "inferadb_cluster.demo: Adds `KubeFlannelCNIConfig.extraArgs`."
       - "inferadb_cluster.demo: The Kubernetes API is down for about 1 minute each time that its only server restarts."
+      - "inferadb_cluster.demo: 2. Update and restart Flannel"
   # The kubelets get thresholds for the disk that they share with the host. They restart, but no node reboots.
   - formats: [format-1]
     clouds: [docker]
