@@ -11,19 +11,25 @@ use crate::harness::configuration::Configuration;
 use crate::harness::world::World;
 use crate::security::secret_store::Planner;
 
-/// Saves the plan of a configuration, and returns its `rollout`.
-async fn plan(workspace: &Workspace, configuration: &Configuration) -> Json {
-    workspace.write("main.tf", &configuration.hcl()).unwrap();
+/// Saves a plan with changes for the policy, and returns it.
+async fn save_plan(workspace: &Workspace, hcl: &str) -> Json {
+    workspace.write("main.tf", hcl).unwrap();
     workspace.plan().await.unwrap().has_changes();
     let plan = workspace.show_plan().await.unwrap();
     workspace.write("plan.json", &plan.to_string()).unwrap();
+    plan
+}
+
+/// Saves the plan of a configuration, and returns its `rollout`.
+pub(super) async fn plan(workspace: &Workspace, configuration: &Configuration) -> Json {
+    let plan = save_plan(workspace, &configuration.hcl()).await;
     let mut changes = plan["resource_changes"].as_array().unwrap().iter();
     changes.find(|it| it["type"] == "inferadb_cluster").unwrap()["change"]["after"]["rollout"]
         .clone()
 }
 
 /// Returns why the example policy refuses the saved plan.
-async fn violations(workspace: &Workspace) -> Vec<String> {
+pub(super) async fn violations(workspace: &Workspace) -> Vec<String> {
     let policy = test_support::repository().join("examples/policy/deny-disruption.jq");
     let arguments = ["--from-file", policy.to_str().unwrap(), "plan.json"];
     let run = workspace
@@ -45,6 +51,14 @@ fn set_late(workspace: &Workspace, value: u32, trigger: &str) {
     );
     workspace.write("late.tf", &hcl).unwrap();
 }
+
+/// Terraform refuses it if the names or the roles of the nodes are unknown.
+const RECORDS: &str = r#"
+resource "terraform_data" "record" {
+  for_each = { for name, node in inferadb_cluster.demo.nodes : name => node if node.role == "worker" }
+  input    = each.value.public_ip
+}
+"#;
 
 const LATE_GENERATION: &str = "node_generations = { general-0 = terraform_data.late.output }";
 
@@ -91,6 +105,7 @@ async fn a_saved_plan_has_the_steps(kind: Kind) {
 
     // The value turns out to be the same.
     set_late(&workspace, 2, "");
+    workspace.write("records.tf", RECORDS).unwrap();
     plan(&workspace, &world.two_nodes(LATE_GENERATION)).await;
     assert_eq!(violations(&workspace).await, ["the steps are unknown"]);
     workspace.apply_plan().await.unwrap().succeeds();
@@ -133,7 +148,7 @@ async fn a_plan_without_the_secrets_is_only_assumed(kind: Kind) {
     for team in ["b", "c"] {
         let planner = Planner::begin(&world, &mut workspace);
         assert_eq!(plan(&workspace, &with(team, 1)).await, last);
-        assert_eq!(violations(&workspace).await, ["the update is assumed"]);
+        assert_eq!(violations(&workspace).await, [] as [String; 0]);
         planner.end(&world, &mut workspace);
         workspace.apply_plan().await.unwrap().succeeds();
     }
@@ -141,6 +156,40 @@ async fn a_plan_without_the_secrets_is_only_assumed(kind: Kind) {
     last["status"] = json!("planned");
     assert_eq!(plan(&workspace, &with("d", 1)).await, last);
     assert_eq!(violations(&workspace).await, [] as [String; 0]);
+}
+
+#[acceptance(needs = "jq")]
+async fn the_policy_refuses_the_loss_of_backups(kind: Kind) {
+    let world = World::start().await;
+    let with = |settings: &str| {
+        let backup = Some(settings.to_owned());
+        Configuration {
+            backup,
+            ..world.region()
+        }
+        .hcl()
+    };
+    let workspace = world.workspace(kind, &world.backup());
+    workspace.apply().await.unwrap().succeeds();
+    for (hcl, expected) in [
+        (with("noncurrent_days = 60"), None),
+        (
+            with("noncurrent_days = 1"),
+            Some("the backups expire sooner"),
+        ),
+        (
+            with("retention_days = 3000"),
+            Some("the backups expire sooner"),
+        ),
+        (
+            with("").replace("-fdb-backup", "-other"),
+            Some("the backups are deleted"),
+        ),
+    ] {
+        save_plan(&workspace, &hcl).await;
+        let expected = expected.map(|text| format!("inferadb_fdb_backup.demo: {text}"));
+        assert_eq!(violations(&workspace).await, Vec::from_iter(expected));
+    }
 }
 
 #[acceptance(groups, needs = "jq")]

@@ -68,7 +68,9 @@ async fn installs_only_to_one_identified_disk_whose_data_is_given_up(kind: Kind)
     lab.cluster.control_plane = vec![pinned(&fingerprint)];
     lab.apply().await.succeeds();
     assert_eq!(lab.nodes().take_erasures(), ["m1: sdb"]);
-    let named = &cluster(&lab.workspace).await["erased_disks"]["control-plane-0"];
+    let created = cluster(&lab.workspace).await;
+    assert_eq!(created["rollout"]["irreversible"], true);
+    let named = &created["erased_disks"]["control-plane-0"];
     assert_eq!(
         named,
         "Installation erases the disk with the WWID naa.MBR, with all its data"

@@ -80,7 +80,8 @@ pub(in crate::cluster::resource) async fn plan(
             .is_none_or(|it| it.selector().is_some())
     });
     let mut all_writes = volumes.values().flatten().flatten();
-    let destroys_data = all_writes.any(|write| write.destroys_data);
+    let destroys_data =
+        all_writes.any(|write| write.destroys_data) || blocks.iter().any(erases_data);
     for (node, writes) in volumes {
         is_known &= writes.is_some();
         let texts = match &writes {
@@ -191,10 +192,15 @@ fn describe_resets(
         .collect()
 }
 
+fn erases_data(block: &ListedBlock<'_>) -> bool {
+    let disk = block.machine.install_disk.known();
+    disk.is_some_and(|disk| !matches!(disk.erase_data, Value::Null | Value::Known(false)))
+}
+
 /// Returns `None` for a machine without `install_disk`, which gets its config only if it has Talos.
 fn describe_install(block: &ListedBlock<'_>) -> Option<(String, String)> {
     let disk = block.machine.install_disk.known()?;
-    let condition = if disk.erase_data.known() == Some(&true) {
+    let condition = if erases_data(block) {
         "with all its data"
     } else {
         "if it is empty"
