@@ -3,6 +3,7 @@
 use talos::version::TalosVersion;
 use tf_provider::{Arguments, Diagnostic, Function, Object, Value, path};
 
+use crate::cilium;
 use crate::ids::{MemberId, RegionId};
 
 /// Splits the ID of a region, cluster or backup store into its parts.
@@ -95,7 +96,9 @@ impl Function for GroupName {
 /// Returns the machine config patches that replace Flannel and kube-proxy with Cilium.
 ///
 /// Add them to `config_patches` of `control_plane` when you create the cluster. They install the
-/// version of Cilium that this release of the provider was tested with.
+/// version of Cilium that this release of the provider was tested with. A later release updates
+/// Cilium, unless Flux or Helm manages it. Only this provider understands the first patch, which
+/// stands for Cilium's manifest.
 #[derive(Arguments)]
 pub(crate) struct CiliumPatches {
     /// Talos version that the cluster was created with, such as `v1.14.1`. Keep it when you upgrade
@@ -121,7 +124,7 @@ impl Function for CiliumPatches {
         } else {
             patch!("until-v1.13/common/no-flannel.yaml")
         };
-        Ok(vec![patch!("common/cilium.yaml").into(), no_flannel.into()])
+        Ok(vec![cilium::reference().into(), no_flannel.into()])
     }
 }
 

@@ -6,6 +6,7 @@
 //! | `region`, `cluster`, `backup` | the resources, each with its schema in `model` |
 //! | `machine` | machines in maintenance mode, and their data source |
 //! | `lists`, `functions` | what `terraform query` finds, and the provider's functions |
+//! | `cilium` | the Cilium of this release, and the patch that stands for it |
 //! | `credentials`, `cli` | short-lived credentials for clusters, as ephemeral resources and as commands for people |
 //! | `cli::requests` | the answers to the Flux plugin |
 //! | `provider_data`, `planned_resources` | what the resources share during a run: settings, connections and plans |
@@ -13,6 +14,7 @@
 //! | `ownership` | how a resource finds its cloud resources, adopts them, and leaves those of others alone |
 //! | `deletion_protection` | the attribute of that name, which is also a tag in the cloud |
 //! | `safeguards`, `destructive_plans` | what stops a run before it does harm |
+//! | `gate` | the order of the disruptive updates of several clusters |
 //! | `quotas` | warnings about the limits of an account |
 //! | `diagnostics` | cloud errors as users see them |
 //! | `firewall` | CIDR blocks that a firewall allows, and warnings about its limits |
@@ -25,6 +27,7 @@
 mod backup;
 mod capabilities;
 mod cidr;
+mod cilium;
 mod cli;
 mod cloud_blocks;
 mod cloud_settings;
@@ -35,6 +38,7 @@ mod destructive_plans;
 mod diagnostics;
 mod firewall;
 mod functions;
+mod gate;
 mod ids;
 mod lists;
 mod machine;

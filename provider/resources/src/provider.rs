@@ -159,6 +159,7 @@ impl Inferadb {
             clouds,
         );
         data.safeguards = safeguards;
+        data.gate = crate::safeguards::gate()?;
         Ok(Arc::new(data))
     }
 }

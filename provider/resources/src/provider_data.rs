@@ -12,6 +12,7 @@ use tokio::sync::OnceCell;
 use crate::cloud_settings::CloudSettings;
 use crate::destructive_plans::Destructions;
 use crate::diagnostics;
+use crate::gate::Gate;
 use crate::planned_resources::PlannedResources;
 use crate::safeguards::Safeguards;
 use crate::tags::Tags;
@@ -31,6 +32,7 @@ pub(crate) struct ProviderData {
     pub(crate) planned: PlannedResources,
     pub(crate) destructions: Destructions,
     pub(crate) safeguards: Safeguards,
+    pub(crate) gate: Gate,
     /// What the clusters of a region share in a refresh, by the ID of its anchor.
     pub(crate) regions: SharedReads<Option<RefreshedRegion>>,
 }
@@ -70,6 +72,7 @@ impl ProviderData {
             planned: PlannedResources::default(),
             destructions: Destructions::default(),
             safeguards: Safeguards::default(),
+            gate: Gate::default(),
             regions: SharedReads::default(),
         }
     }

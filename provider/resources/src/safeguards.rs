@@ -6,6 +6,8 @@ use std::str::FromStr;
 use provider_requests::{Disruption, MAX_DISRUPTION};
 use tf_provider::{Diagnostic, Value};
 
+use crate::gate::{Gate, SKIP_GATE};
+
 pub(crate) const STRICT_REFRESH: &str = "INFERADB_STRICT_REFRESH";
 pub(crate) const SKIP_GLOBAL_SERVICES: &str = "INFERADB_SKIP_GLOBAL_SERVICES";
 pub(crate) const REBUILD_INVENTORY: &str = "INFERADB_REBUILD_INVENTORY";
@@ -70,6 +72,13 @@ impl Safeguards {
             ))
         })
     }
+}
+
+/// Returns the gate of a run. Only an environment variable skips it, so that no configuration can
+/// turn it off for good.
+pub(crate) fn gate() -> Result<Gate, Diagnostic> {
+    let is_skipped = variable(SKIP_GATE, "`true` or `false`")?;
+    Ok(Gate::new(is_skipped == Some(true)))
 }
 
 fn variable<T: FromStr>(name: &str, choices: &str) -> Result<Option<T>, Diagnostic> {

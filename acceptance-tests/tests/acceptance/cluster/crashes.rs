@@ -2,7 +2,7 @@
 //! repairs the node. For a failure that can pass, the apply names the reason and keeps waiting.
 
 use acceptance_macros::acceptance;
-use sandbox::ledger::{Fault, Injection, Matcher};
+use sandbox::ledger::{Call, Fault, Injection, Matcher};
 use serde_json::{Value as Json, json};
 use terraform_driver::{Kind, Workspace};
 
@@ -231,7 +231,13 @@ async fn names_a_failed_lookup_and_a_crashing_cni_while_it_waits(kind: Kind) {
         .write("main.tf", &patched(&world, &[patch]).hcl())
         .unwrap();
     nodes.set_cni_crash(Some(LOG));
+    let start = world.ledger().newest();
     succeeds_after_warnings(&workspace, &[(CRASH, &repair_cni)]).await;
+    // Otherwise, the traffic of a rollout would grow with the square of the nodes.
+    let mut lists = world.ledger().calls_after(start);
+    lists.retain(|call| call.detail["fieldSelector"] == "spec.hostNetwork=true");
+    let skips_daemon_sets = |call: &Call| call.detail["labelSelector"].is_string();
+    assert!(lists.iter().all(skips_daemon_sets), "{lists:#?}");
     world.assert_valid_nodes();
 }
 

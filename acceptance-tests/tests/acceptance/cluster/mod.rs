@@ -1,6 +1,7 @@
 //! `inferadb_cluster`: its life cycle, and changes that keep its nodes.
 
 mod accepted_cas;
+mod addons;
 mod changed_plans;
 mod config_changes;
 mod config_effects;

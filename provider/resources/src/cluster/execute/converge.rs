@@ -49,6 +49,7 @@ pub(crate) async fn converge(
         Mode::Create { .. } => (None, None),
     };
     let mut preconditions = Preconditions::default();
+    let cluster = &run.label();
     let mut doubts = 0;
     let mut number = 1;
     let mut attempts = HashMap::new();
@@ -85,6 +86,11 @@ pub(crate) async fn converge(
         }
         previous = (!run.is_creating()).then(|| observed.facts.clone());
         doubts = 0;
+        run.journal().outdated_addons = observed.observation.outdated_addons();
+        if !run.is_creating() {
+            run.recorder
+                .set_facts(&observed.facts, &observed.observation);
+        }
         confirm_machines(run, &operation.talos, &observed).await?;
         let plan = approved_plan(run, &spec, &observed.observation)?;
         let cx = Context {
@@ -112,6 +118,7 @@ pub(crate) async fn converge(
         let outline = outline.get_or_insert_with(|| plan.outline(&spec, &observed.observation, ""));
         number = outline.number(step, number);
         let position = Position {
+            cluster,
             step: number,
             total: outline.total(),
             names,

@@ -15,6 +15,7 @@ use super::capacity::Capacity;
 use super::errors::health_check_error;
 use super::progress::{Position, Warnings};
 use super::run::{Context, ObservedNode};
+use super::steps::addons::{mark_addons, update_addons};
 use super::steps::bootstrap::bootstrap_etcd;
 use super::steps::change_disk::change_disk;
 use super::steps::clean_up::clean_up;
@@ -46,9 +47,9 @@ pub(crate) async fn run_step(
     step: &Step,
     position: Position<'_>,
 ) -> Result<(), Diagnostics> {
-    let subject = subject(cx, step);
+    let subject = subject(step);
     let progress = |line: &str| position.report(&subject, line);
-    let warnings = Warnings::new(position.names, cx.run.is_on_docker());
+    let warnings = Warnings::new(position, cx.run.is_on_docker());
     let blocked = |blocker: &Blocker| warnings.report(blocker);
     let cx = &Context {
         operation: Operation {
@@ -113,7 +114,8 @@ async fn wait_for_health_checks(cx: &Context<'_>) -> Result<(), Diagnostics> {
         .map_err(health_check_error)
 }
 
-fn subject(cx: &Context<'_>, step: &Step) -> String {
+/// Returns what a step changes. Empty for the whole cluster.
+fn subject(step: &Step) -> String {
     let nodes: Vec<&NodeName> = match step {
         Step::Create { nodes, .. } => nodes.iter().map(|new| &new.node).collect(),
         Step::Nodes { targets, .. } => targets.iter().map(|target| &target.node).collect(),
@@ -122,9 +124,7 @@ fn subject(cx: &Context<'_>, step: &Step) -> String {
         | Step::RemoveGroups { pool, .. } => {
             return format!("pool {pool}");
         }
-        Step::RemoveLostMembers | Step::SetTargets(_) | Step::Task(_) => {
-            return cx.run.spec.id.name.clone();
-        }
+        Step::RemoveLostMembers | Step::SetTargets(_) | Step::Task(_) => return String::new(),
     };
     if let [only] = nodes[..] {
         only.to_string()
@@ -146,6 +146,8 @@ fn run_task<'a>(
         Task::InitializeNodes => Box::pin(initialize_nodes(cx)),
         Task::PrepareKubernetes => Box::pin(prepare_kubernetes(cx, plan)),
         Task::UpdateManifests => Box::pin(update_manifests(cx)),
+        Task::MarkAddons => Box::pin(mark_addons(cx)),
+        Task::UpdateAddons => Box::pin(update_addons(cx)),
         Task::RestartSystemPods => Box::pin(restart_system_pods(cx)),
         Task::RestartPods => Box::pin(restart_pods(cx)),
         Task::CleanUp => Box::pin(clean_up(cx)),

@@ -1,5 +1,6 @@
 //! Runs the planner's steps. Start with `converge`.
 
+pub(crate) mod baseline;
 mod capacity;
 pub(crate) mod controller_token;
 pub(crate) mod converge;

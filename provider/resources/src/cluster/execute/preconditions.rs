@@ -64,7 +64,7 @@ impl Preconditions {
         if elapsed >= limit || Instant::now() + pause * 3 >= cx.run.deadline {
             return Err(error);
         }
-        position.report(cluster, &activity);
+        position.report("", &activity);
         sleep(pause).await;
         Ok(false)
     }

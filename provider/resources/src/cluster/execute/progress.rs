@@ -63,6 +63,8 @@ impl Names {
 /// Where an apply is, in the numbers of its plan.
 #[derive(Clone, Copy)]
 pub(crate) struct Position<'a> {
+    /// `REGION/NAME`, because the clusters of several regions can have the same name.
+    pub(crate) cluster: &'a str,
     pub(crate) step: usize,
     pub(crate) total: usize,
     pub(crate) names: &'a Names,
@@ -70,7 +72,7 @@ pub(crate) struct Position<'a> {
 
 impl Position<'_> {
     /// Logs `Activity` or `Activity: status`. `make quickstart` and the Flux plugin find these
-    /// lines by their target.
+    /// lines by their target. `subject` is empty for the whole cluster.
     pub(crate) fn report(self, subject: &str, line: &str) {
         tracing::info!(target: provider_requests::PROGRESS_TARGET, "{}", self.format(subject, line));
     }
@@ -84,21 +86,28 @@ impl Position<'_> {
             || line.clone(),
             |(activity, status)| format!("{activity} ({status})"),
         );
-        format!("step {} of {}: {subject}: {text}", self.step, self.total)
+        let separator = if subject.is_empty() { "" } else { ": " };
+        let Self {
+            cluster,
+            step,
+            total,
+            ..
+        } = self;
+        format!("{cluster}: step {step} of {total}: {subject}{separator}{text}")
     }
 }
 
 /// Logs each failure that blocks a step once, with the next step for the user.
 pub(crate) struct Warnings<'a> {
-    names: &'a Names,
+    position: Position<'a>,
     is_on_docker: bool,
     reported: Mutex<BTreeSet<String>>,
 }
 
 impl<'a> Warnings<'a> {
-    pub(crate) fn new(names: &'a Names, is_on_docker: bool) -> Self {
+    pub(crate) fn new(position: Position<'a>, is_on_docker: bool) -> Self {
         Self {
-            names,
+            position,
             is_on_docker,
             reported: Mutex::default(),
         }
@@ -109,8 +118,9 @@ impl<'a> Warnings<'a> {
         if reported.insert(blocker.key()) {
             tracing::warn!(
                 target: provider_requests::BLOCKER_TARGET,
-                "{}. {}",
-                self.names.insert_into(&blocker.to_string(), false),
+                "{}: {}. {}",
+                self.position.cluster,
+                self.position.names.insert_into(&blocker.to_string(), false),
                 blocker.advice(self.is_on_docker)
             );
         }
@@ -125,13 +135,14 @@ mod tests {
     fn messages_call_nodes_by_their_names() {
         let names = &Names([("10.0.0.3".to_owned(), "general-0".to_owned())].into());
         let position = Position {
+            cluster: "nyc1/blue",
             step: 7,
             total: 19,
             names,
         };
         assert_eq!(
             position.format("general-0", "Draining: 2 pods left"),
-            "step 7 of 19: general-0: draining (2 pods left)"
+            "nyc1/blue: step 7 of 19: general-0: draining (2 pods left)"
         );
         let error = names.insert_into("`10.0.0.3` and `10.0.0.30`, then `10.0.0.3`", true);
         assert_eq!(

@@ -81,6 +81,11 @@ impl Run<'_> {
         }
     }
 
+    /// Returns the name of the cluster in progress lines.
+    pub(crate) fn label(&self) -> String {
+        format!("{}/{}", self.spec.id.region.name, self.spec.id.name)
+    }
+
     pub(crate) fn is_creating(&self) -> bool {
         matches!(self.mode, Mode::Create { .. })
     }

@@ -3,21 +3,107 @@
 //! The cloud says which machines exist. For the rest, a plan assumes that nothing has changed since
 //! the state was written. The apply observes the nodes, and disrupts only what the plan has shown.
 
-use planner::{Etcd, Trust};
+use std::collections::BTreeMap;
+
+use planner::{Component, ConfigChange, Etcd, Observation, Trust};
+use serde::{Deserialize, Serialize};
 use tf_provider::Diagnostics;
 
-use super::facts::{Facts, LostMember};
+use super::facts::{Facts, LostMember, MachineFacts};
 use crate::cluster::access::keyring::Keyring;
 use crate::cluster::spec::cluster::Spec;
 
+/// How a machine can differ from the state after a failed apply. It has nothing secret.
+///
+/// The state keeps its attributes until an apply succeeds, so they no longer say what a machine
+/// runs. For example, a patch has broken general-0, and the user reverts it. A plan that assumed the
+/// state's config would show no reboot, and each apply would stop before the reboot that repairs
+/// the node.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct UnfinishedChange {
+    /// The most that the failed applies had to do for its config.
+    config: ConfigChange,
+    restarts_api_server: bool,
+    components: BTreeMap<Component, String>,
+}
+
+impl UnfinishedChange {
+    /// What is assumed for a machine that no apply has observed. It can have booted without its
+    /// inline manifests.
+    const OF_NEW_MACHINE: Self = Self {
+        config: ConfigChange::InPlace,
+        restarts_api_server: false,
+        components: BTreeMap::new(),
+    };
+
+    fn new(machine: &planner::Machine, earlier: Option<&Self>) -> Self {
+        let config = match machine.config {
+            // The reboot may have happened by now.
+            ConfigChange::Reboot => ConfigChange::Unknown,
+            change => change,
+        };
+        let versions = machine.components.iter();
+        Self {
+            config: earlier.map_or(config, |earlier| earlier.config.max(config)),
+            restarts_api_server: restarts_api_server(machine)
+                || earlier.is_some_and(|earlier| earlier.restarts_api_server),
+            components: versions
+                .map(|(component, version)| (*component, version.to_string()))
+                .collect(),
+        }
+    }
+
+    /// Adds this change to a machine that was compared with the state.
+    pub(super) fn assume_for(&self, mut machine: planner::Machine) -> planner::Machine {
+        // The state has no config for a node that the failed apply has added.
+        if machine.config == ConfigChange::Unknown {
+            machine.config = ConfigChange::None;
+        }
+        machine.keeps_api_server = !restarts_api_server(&machine) && !self.restarts_api_server;
+        machine.config = machine.config.max(self.config);
+        let versions = self.components.iter();
+        machine.components.extend(
+            versions.filter_map(|(component, version)| Some((*component, version.parse().ok()?))),
+        );
+        machine
+    }
+}
+
+fn restarts_api_server(machine: &planner::Machine) -> bool {
+    machine.config != ConfigChange::None && !machine.keeps_api_server
+}
+
 impl Facts {
-    /// Completes what the cloud has listed with earlier facts.
-    ///
-    /// Returns `None` if the earlier facts lack a machine, because nothing could be assumed about
-    /// it.
-    pub(crate) fn completed_with(mut self, previous: &Self) -> Option<Self> {
+    /// Returns what a failed apply leaves of its last observation. `earlier` is what it has left of
+    /// the observation before.
+    pub(crate) fn for_checkpoint(&self, observation: &Observation, earlier: Option<&Self>) -> Self {
+        let mut facts = self.clone();
+        facts.attempted_paths = earlier.map_or_default(|facts| facts.attempted_paths.clone());
+        let earlier: BTreeMap<&String, &UnfinishedChange> = (earlier.iter())
+            .flat_map(|facts| &facts.machines)
+            .filter_map(|machine| Some((&machine.id, machine.unfinished.as_ref()?)))
+            .collect();
+        for (machine, observed) in facts.machines.iter_mut().zip(&observation.machines) {
+            let earlier = earlier.get(&machine.id).copied();
+            machine.unfinished = Some(UnfinishedChange::new(observed, earlier));
+            if let Some(talos) = &mut machine.talos {
+                talos.config = None;
+            }
+        }
+        facts.addons.marked = observation.outdated_addons();
+        facts
+    }
+
+    /// Completes what the cloud has listed with earlier facts. A machine that they lack is one that
+    /// an interrupted apply has just created.
+    pub(crate) fn completed_with(mut self, previous: &Self) -> Self {
         for machine in &mut self.machines {
-            let before = previous.machine(&machine.id)?;
+            let Some(before) = previous.machine(&machine.id) else {
+                machine.etcd = machine.etcd.map(|_| Etcd::Joining);
+                machine.unfinished = Some(UnfinishedChange::OF_NEW_MACHINE);
+                continue;
+            };
+            machine.unfinished.clone_from(&before.unfinished);
             machine.talos = before.talos.clone().filter(|_| machine.is_started);
             machine.kubernetes.clone_from(&before.kubernetes);
             if let Some(node) = &mut machine.kubernetes {
@@ -28,17 +114,24 @@ impl Facts {
         }
         let mut lost = previous.machines.clone();
         lost.retain(|machine| self.machine(&machine.id).is_none());
-        let lost_members = lost.iter().filter_map(|machine| {
+        // An apply takes a machine out of etcd before it deletes the machine.
+        let is_replaced =
+            |old: &MachineFacts| self.machines.iter().any(|new| new.node() == old.node());
+        let lost_members = lost.iter().filter(|machine| !is_replaced(machine));
+        let lost_members = lost_members.filter_map(|machine| {
             Some(LostMember {
                 id: machine.member?,
                 votes: machine.etcd >= Some(Etcd::UnhealthyVoter),
             })
         });
+        let lost_members: Vec<LostMember> = lost_members.collect();
         let has_control_plane = self
             .machines
             .iter()
             .any(|machine| machine.pool.is_none() && machine.is_started);
-        Some(Self {
+        Self {
+            addons: previous.addons.clone(),
+            attempted_paths: previous.attempted_paths.clone(),
             lost_members: previous
                 .lost_members
                 .clone()
@@ -49,7 +142,7 @@ impl Facts {
             has_ready_nodes: previous.has_ready_nodes,
             has_lost_nodes: previous.has_lost_nodes || !lost.is_empty(),
             ..self
-        })
+        }
     }
 
     /// Assumes that nodes and groups have the configs of `prior`, but with these secrets.
@@ -71,9 +164,17 @@ impl Facts {
             }
             group.revision = assumed;
         }
-        // Pods and volumes change without an apply, so earlier facts about them could refuse a
-        // valid plan.
+        // Pods, volumes, cordons and etcd's alarm change without an apply, so earlier facts about
+        // them could refuse a valid plan.
         self.workloads = None;
+        self.is_etcd_full = false;
+        for node in self
+            .machines
+            .iter_mut()
+            .filter_map(|machine| machine.kubernetes.as_mut())
+        {
+            node.is_cordoned = false;
+        }
         Ok(self)
     }
 }

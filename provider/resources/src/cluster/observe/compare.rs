@@ -84,6 +84,7 @@ impl Comparison<'_> {
             is_etcd_full: self.facts.is_etcd_full,
             workloads: workloads(self.spec, self.prior, self.keyring, self.facts)?,
             rotates_cas: self.keyring.is_rotating(),
+            lagging_addons: &self.facts.addons.marked | &self.journal.outdated_addons,
             has_leftovers: self.facts.has_lost_nodes,
             deferred_repairs: BTreeSet::new(),
             released: released(self.spec, self.facts),
@@ -153,7 +154,7 @@ impl Comparison<'_> {
         let lacks_controller = running
             .as_ref()
             .is_some_and(|config| !config.has_external_cloud_provider());
-        Ok(planner::Machine {
+        let machine = planner::Machine {
             id: MachineId(facts.id.clone()),
             zone: facts.zone.clone(),
             machine_type: facts.machine_type.clone(),
@@ -205,6 +206,12 @@ impl Comparison<'_> {
             keeps_api_server: node.is_control_plane()
                 && config != ConfigChange::None
                 && self.keeps_api_server(running.as_ref(), specified.as_ref()),
+            changed_addons: specified
+                .as_ref()
+                .filter(|_| node.is_control_plane())
+                .map_or_default(|specified| {
+                    self.changed_addons(config, running.as_ref(), specified)
+                }),
             has_unconfirmed_config: running.as_ref().is_some_and(MachineConfig::is_unconfirmed),
             // If the config is unknown, assume the least that the user data has. Otherwise, the
             // rotation could advance and cut the node off.
@@ -233,6 +240,10 @@ impl Comparison<'_> {
                 .is_some_and(|it| !label_changes(spec, self.prior, &node, &it.labels).is_empty()),
             is_target: facts.is_target,
             node,
+        };
+        Ok(match &facts.unfinished {
+            Some(unfinished) => unfinished.assume_for(machine),
+            None => machine,
         })
     }
 

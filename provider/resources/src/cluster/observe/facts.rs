@@ -9,6 +9,8 @@ use talos::config::MachineConfig;
 use talos::version::TalosVersion;
 use zeroize::Zeroizing;
 
+use super::addons::AddonFacts;
+use super::assumed::UnfinishedChange;
 use super::workloads::WorkloadFacts;
 use crate::cluster::access::listed::entry_in;
 
@@ -27,9 +29,15 @@ pub(crate) struct Facts {
     pub(crate) is_etcd_full: bool,
     /// `None` if the Kubernetes API does not return them.
     pub(crate) workloads: Option<WorkloadFacts>,
+    #[serde(default)]
+    pub(crate) addons: AddonFacts,
     pub(crate) has_ready_nodes: bool,
     /// Whether Kubernetes has nodes of machines that no longer exist.
     pub(crate) has_lost_nodes: bool,
+    /// The settings that failed applies were adding. A plan that cannot ask the nodes lets its apply
+    /// remove them, because they are not in the state.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) attempted_paths: BTreeSet<String>,
 }
 
 #[derive(Clone, Copy, Serialize, Deserialize)]
@@ -62,6 +70,9 @@ pub(crate) struct MachineFacts {
     pub(crate) etcd: Option<Etcd>,
     /// ID of its etcd member.
     pub(crate) member: Option<u64>,
+    /// What a failed apply has left, for plans that cannot ask the machine.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) unfinished: Option<UnfinishedChange>,
 }
 
 #[derive(Clone, Serialize, Deserialize)]

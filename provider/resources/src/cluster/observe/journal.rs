@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use clouds::Machine;
-use planner::Task;
+use planner::{Addons, Task};
 use talos::config::MachineConfig;
 use talos::version::TalosVersion;
 use tokio::time::Instant;
@@ -42,6 +42,8 @@ pub(crate) struct Journal {
     pub(crate) stranded: BTreeSet<String>,
     /// Machines of an interrupted creation that have other secrets or another image.
     pub(crate) unusable: BTreeSet<String>,
+    /// The add-ons that were outdated in any observation.
+    pub(crate) outdated_addons: Addons,
     /// The pools whose groups have got their settings.
     pub(crate) applied_pools: BTreeSet<String>,
 }

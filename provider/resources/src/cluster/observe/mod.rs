@@ -4,6 +4,7 @@
 //! Terraform plans again during the apply, and requires the same plan. So a plan never reads a
 //! cluster: it uses the facts of the refresh, which are in the private state.
 
+pub(crate) mod addons;
 mod assumed;
 pub(crate) mod compare;
 pub(crate) mod configs;

@@ -15,6 +15,7 @@ use talos::kubernetes::{KubernetesClient, Node, Workloads};
 use tf_provider::Diagnostic;
 use tokio::time::timeout;
 
+use super::addons::{AddonFacts, read_addons};
 use super::etcd::{Candidate, EtcdReport, Membership};
 use super::facts::{Facts, GroupFacts, KubernetesFacts, MachineFacts, TalosFacts};
 use super::journal::SavedNodes;
@@ -86,7 +87,8 @@ impl Survey<'_> {
             Box::pin(self.read_kubernetes()),
         );
         let api_responds = nodes.is_some();
-        let (nodes, workloads) = nodes.unwrap_or_default();
+        let (nodes, objects) = nodes.unwrap_or_default();
+        let (workloads, addons) = objects.unzip();
         let by_address = kubernetes_nodes_by_address(&nodes);
 
         let mut machines = Vec::new();
@@ -146,6 +148,8 @@ impl Survey<'_> {
             is_etcd_full: reports.values().flatten().any(|report| report.is_full),
             workloads: workloads
                 .map(|it| WorkloadFacts::new(it, self.machines, self.groups, &by_address)),
+            addons: addons.unwrap_or_default(),
+            attempted_paths: BTreeSet::new(),
             zones: self
                 .zones
                 .into_iter()
@@ -157,14 +161,16 @@ impl Survey<'_> {
         (facts, silent)
     }
 
-    async fn read_kubernetes(&self) -> Option<(BTreeMap<String, Node>, Option<Workloads>)> {
+    async fn read_kubernetes(
+        &self,
+    ) -> Option<(BTreeMap<String, Node>, Option<(Workloads, AddonFacts)>)> {
         let client = self.kubernetes?;
         let nodes = timeout(TIMEOUT, client.nodes()).await.ok()?.ok()?;
-        let workloads = client.workloads(&nodes).await;
-        if let Err(error) = &workloads {
-            tracing::warn!(%error, "cannot read the volumes and disruption budgets");
+        let objects = tokio::try_join!(client.workloads(&nodes), read_addons(client));
+        if let Err(error) = &objects {
+            tracing::warn!(%error, "cannot read the volumes, disruption budgets and add-ons");
         }
-        Some((nodes, workloads.ok()))
+        Some((nodes, objects.ok()))
     }
 
     fn is_started(&self, machine: &Machine) -> bool {
@@ -240,6 +246,7 @@ impl Survey<'_> {
             }),
             etcd: None,
             member: None,
+            unfinished: None,
             answer: None,
         }
     }

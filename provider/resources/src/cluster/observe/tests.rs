@@ -8,6 +8,7 @@ use talos::config::MachineConfig;
 use talos::secrets::SecretsBundle;
 use tf_provider::Value;
 
+use super::addons::AddonFacts;
 use super::compare::Comparison;
 use super::facts::{Facts, KubernetesFacts, MachineFacts, TalosFacts};
 use super::journal::{Journal, SavedNode};
@@ -110,6 +111,7 @@ impl Update {
             }),
             etcd: Some(Etcd::Voter),
             member: Some(1),
+            unfinished: None,
         };
         Facts {
             machines: vec![machine],
@@ -120,8 +122,10 @@ impl Update {
             api_responds: true,
             is_etcd_full: false,
             workloads: None,
+            addons: AddonFacts::default(),
             has_ready_nodes: true,
             has_lost_nodes: false,
+            attempted_paths: BTreeSet::new(),
         }
     }
 }

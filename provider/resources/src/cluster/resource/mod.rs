@@ -98,7 +98,11 @@ impl Resource for ClusterResource {
         config: &ClusterModel,
         plan: &mut ClusterModel,
     ) -> Result<PlannedPrivate, Diagnostics> {
-        cx.label_warnings(prior.id.require("id")?);
+        let id = prior.id.require("id")?;
+        cx.label_warnings(id);
+        if private.is_some_and(|private| private.baseline.is_some()) {
+            cx.provider_data.gate.resumes(id);
+        }
         let private = Box::pin(plan::keys::with_keyring(cx, private, prior)).await?;
         let private = private.map(|private| moves::plan(cx, private, config));
         let private = private.as_deref();
@@ -133,6 +137,9 @@ impl Resource for ClusterResource {
         // refuse.
         if !cx.is_config_known || plan.tags_all.is_unknown() {
             plan.rollout = Value::unknown();
+        }
+        if plan.stored() == *prior {
+            cx.provider_data.gate.cancel(id);
         }
         Ok(PlannedPrivate {
             approval,

@@ -85,6 +85,7 @@ pub(super) async fn read(
         machines: known,
         is_imported,
         inventory_serial,
+        baseline,
         ..
     } = private.unwrap_or_default();
     let inventory_serial = inventory::serial(anchor, inventory_serial)?;
@@ -197,7 +198,7 @@ pub(super) async fn read(
         unchecked::report(cx, &summary, &detail)?;
         if let Some(previous) = &previous {
             let listed = Box::pin(listed.survey(cx, &state, None, Some(previous))).await?;
-            assumed = listed.completed_with(previous);
+            assumed = Some(listed.completed_with(previous));
         }
     } else if anchor.finished {
         unchecked::report(
@@ -256,6 +257,7 @@ pub(super) async fn read(
         inventory_serial,
         machines: KnownMachines::of(&existing),
         expiring: expiring_credentials(&state),
+        baseline,
     };
     Ok(Some((state, private)))
 }

@@ -3,16 +3,19 @@
 use std::sync::Mutex;
 
 use clouds::{AnchorTag, ClusterState, Machine, OwnershipId};
-use planner::Refusal;
-use tf_provider::{Diagnostic, Diagnostics};
+use planner::{Approval, Refusal};
+use tf_provider::{ApplyContext, Diagnostic, Diagnostics};
 
 use super::infrastructure::{cluster_spec, final_state, modified_by_another_run};
-use super::{copies, inventory, listed, moves, token_issuer, without_control_plane};
+use super::{
+    ClusterResource, copies, inventory, listed, moves, token_issuer, without_control_plane,
+};
 use crate::cloud_blocks::Setting;
 use crate::cluster::access::hostname;
 use crate::cluster::access::region_context::RegionContext;
 use crate::cluster::access::secret_sources::{self, SecretsLocation};
 use crate::cluster::access::{secret_store, secrets};
+use crate::cluster::execute::baseline::{record_baseline, wait_for_baseline};
 use crate::cluster::execute::controller_token::replace_token;
 use crate::cluster::execute::converge::{connect, converge};
 use crate::cluster::execute::handover::may_leave_ingress;
@@ -27,12 +30,13 @@ use crate::cluster::state::private::ClusterPrivate;
 use crate::cluster::state::private::PlannedPrivate;
 use crate::cluster::state::recorder::{Apply, StateRecorder};
 use crate::ids::MemberId;
+use crate::values::strings;
 use crate::{deletion_protection, diagnostics, ownership};
 
 /// Updates the firewall and the load balancer, and then the nodes. `approval` is `None` if the plan
 /// has shown no steps.
 pub(super) async fn update(
-    cx: &dyn Apply,
+    cx: &ApplyContext<ClusterResource>,
     private: ClusterPrivate,
     PlannedPrivate {
         approval, erasures, ..
@@ -40,6 +44,18 @@ pub(super) async fn update(
     prior: ClusterModel,
     mut plan: ClusterModel,
 ) -> Result<(ClusterModel, ClusterPrivate), Diagnostics> {
+    let gate = &cx.provider_data.gate;
+    let cluster_id = prior.id.require("id")?;
+    let changes_only_settings = approval.is_none() && plan.changes_only_settings_of(&prior);
+    let is_gated = !changes_only_settings && may_disrupt(&private, approval.as_ref(), &plan);
+    // A cluster that leaves the ingress waits for its successor, which can need the gate itself.
+    let leaves_ingress = prior.ingress != plan.ingress && plan.ingress.known() == Some(&false);
+    let mut turn = None;
+    if is_gated && !leaves_ingress {
+        turn = Some(gate.enter(cx, cluster_id).await?);
+    } else {
+        gate.cancel(cluster_id);
+    }
     if plan.rollout.is_unknown() {
         plan.rollout = Rollout::unknown(&prior.rollout).into();
     }
@@ -102,7 +118,7 @@ pub(super) async fn update(
         }
     }
     // Users can change these settings even if etcd has lost its quorum.
-    if plan.changes_only_settings_of(&prior) && approval.is_none() {
+    if changes_only_settings {
         return Ok((plan, private));
     }
 
@@ -128,11 +144,19 @@ pub(super) async fn update(
     let inventory_serial =
         inventory::raise_serial(cloud, &anchor, private.inventory_serial).await?;
     // The state starts with the prior values. Each step records what it has changed.
-    let unfinished = ClusterPrivate {
+    let mut unfinished = ClusterPrivate {
         is_imported: private.is_imported,
         inventory_serial,
+        // A plan that cannot read the secrets resumes from these.
+        facts: private.facts.clone().filter(|_| prior.uses_secret_store()),
+        is_assumed: prior.uses_secret_store(),
+        baseline: private.baseline.clone(),
         ..ClusterPrivate::new(keyring.clone())
     };
+    if let Some((facts, rollout)) = unfinished.facts.as_mut().zip(plan.rollout.known()) {
+        let added = strings(&rollout.added_paths).filter(|_| approval.is_some());
+        facts.attempted_paths.extend(added.unwrap_or_default());
+    }
     let recorder = StateRecorder::new(cx, prior.clone(), unfinished);
     recorder.set_known_machines(&machines);
     secret_store::apply(cloud, &anchor, &plan, &keyring).await?;
@@ -201,6 +225,9 @@ pub(super) async fn update(
         spec.ingress =
             !may_leave_ingress(cx, &region_context, &spec, &anchor.id, is_announced).await?;
     }
+    if is_gated && leaves_ingress {
+        turn = Some(gate.enter(cx, cluster_id).await?);
+    }
     let run = Run {
         provider: cx.provider(),
         spec: &spec,
@@ -219,6 +246,10 @@ pub(super) async fn update(
         journal: Mutex::default(),
         deadline: cx.deadline(),
     };
+    let mut baseline = None;
+    if is_gated && !gate.is_skipped() {
+        baseline = Some(Box::pin(record_baseline(&run, &keyring, private.baseline.clone())).await?);
+    }
     let (keyring, facts) =
         Box::pin(converge(&run, keyring.for_generation(spec.ca_generation)?)).await?;
     if plan.uses_secret_store() {
@@ -239,6 +270,9 @@ pub(super) async fn update(
             .await
             .map_err(failed)?;
     }
+    if let Some(baseline) = &baseline {
+        Box::pin(wait_for_baseline(&run, &keyring, baseline)).await?;
+    }
     let nodes = recorder.nodes_as_planned(&spec, &plan);
     let drift = copies::remaining_drift(&prior.drift);
     let (state, private) = final_state(
@@ -251,6 +285,9 @@ pub(super) async fn update(
         facts,
         recorder.current().1.machines,
     )?;
+    if let Some(turn) = turn {
+        turn.pass();
+    }
     Ok((
         state,
         ClusterPrivate {
@@ -258,6 +295,21 @@ pub(super) async fn update(
             ..private
         },
     ))
+}
+
+/// Returns whether an update has to pass the gate.
+fn may_disrupt(private: &ClusterPrivate, approval: Option<&Approval>, plan: &ClusterModel) -> bool {
+    // The apply also makes changes in place that the plan could not see.
+    let is_refused = plan
+        .rollout
+        .known()
+        .is_some_and(|rollout| rollout.status.as_str() == Some("refused"));
+    let has_unseen_steps = plan.rollout.is_unknown() && approval.is_none()
+        || is_refused
+        || private.is_assumed && !plan.unstored().is_empty();
+    has_unseen_steps
+        || private.baseline.is_some()
+        || approval.is_some_and(|approval| approval.disrupts)
 }
 
 fn missing_secrets(name: &str) -> Diagnostics {

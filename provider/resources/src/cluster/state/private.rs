@@ -12,6 +12,7 @@ use planner::listed::Erasures;
 use serde::de::{DeserializeOwned, Error as _};
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value as Json;
+use talos::lifecycle::Baseline;
 use talos::secrets::SecretsBundle;
 
 use super::known_machines::KnownMachines;
@@ -26,10 +27,11 @@ pub(crate) struct ClusterPrivate {
     /// store.
     #[serde(flatten, deserialize_with = "keyring")]
     pub(crate) keyring: Option<Keyring>,
-    /// For the next plan: what the last refresh or complete apply has observed.
+    /// For the next plan: what the last refresh or apply has observed.
     #[serde(default, deserialize_with = "cache")]
     pub(crate) facts: Option<Facts>,
-    /// Whether the last refresh could not read the secrets, and has only assumed the facts.
+    /// Whether the facts are only assumed: the last refresh could not read the secrets, or they are
+    /// those of a failed apply.
     #[serde(default)]
     pub(crate) is_assumed: bool,
     /// Whether no apply has taken the nodes to the configuration since the cluster was imported.
@@ -43,6 +45,13 @@ pub(crate) struct ClusterPrivate {
     /// The attributes with credentials that expire soon.
     #[serde(default, deserialize_with = "cache")]
     pub(crate) expiring: BTreeSet<String>,
+    /// What was healthy before a disruptive update, until that update has succeeded.
+    #[serde(
+        default,
+        deserialize_with = "cache",
+        skip_serializing_if = "Option::is_none"
+    )]
+    pub(crate) baseline: Option<Baseline>,
 }
 
 /// Reads a value that each refresh observes again. It is empty if it cannot be read.

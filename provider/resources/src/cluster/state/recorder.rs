@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use clouds::{ClusterState, Machine};
+use planner::Observation;
 use talos::config::MachineConfig;
 use talos::version::{KubernetesVersion, TalosVersion};
 use tf_provider::{ApplyContext, Diagnostic, Resource, Value};
@@ -14,6 +15,7 @@ use super::known_machines::KnownMachines;
 use super::private::ClusterPrivate;
 use crate::cluster::access::keyring::Keyring;
 use crate::cluster::model::{ClusterModel, Node, node_state, pool_value};
+use crate::cluster::observe::facts::Facts;
 use crate::cluster::observe::journal::{SavedNode, SavedNodes};
 use crate::cluster::spec::cluster::Spec;
 use crate::cluster::spec::endpoints::set_endpoints;
@@ -36,7 +38,7 @@ impl<R: Resource<Model = ClusterModel, Private = ClusterPrivate, ProviderData = 
     }
 
     fn deadline(&self) -> Instant {
-        self.deadline.into()
+        self.deadline_after_waits().into()
     }
 
     fn warn(&self, warning: Diagnostic) {
@@ -139,6 +141,17 @@ impl<'a> StateRecorder<'a> {
         self.lock().1.machines = KnownMachines::of(machines);
     }
 
+    /// Records an observation, if the next plan may be unable to read the nodes.
+    pub(crate) fn set_facts(&self, facts: &Facts, observation: &Observation) {
+        self.update(|model, private| {
+            let facts = model
+                .uses_secret_store()
+                .then(|| facts.for_checkpoint(observation, private.facts.as_ref()));
+            private.is_assumed = facts.is_some();
+            private.facts = facts;
+        });
+    }
+
     pub(crate) fn set_keyring(&self, keyring: &Keyring) {
         self.update(|_, private| private.keyring = Some(keyring.clone()));
     }
@@ -175,6 +188,18 @@ impl<'a> StateRecorder<'a> {
         version: &TalosVersion,
         schematic: Option<&str>,
     ) {
+        // One step upgrades a whole pool, without an observation between its nodes.
+        self.update(|_, private| {
+            let mut all = private
+                .facts
+                .iter_mut()
+                .flat_map(|facts| &mut facts.machines);
+            let observed = all.find(|observed| observed.id == machine.id);
+            if let Some(talos) = observed.and_then(|observed| observed.talos.as_mut()) {
+                talos.version = version.clone();
+                talos.schematic = schematic.map(str::to_owned);
+            }
+        });
         self.change_nodes(|nodes| {
             let before = nodes
                 .remove(&machine.name())

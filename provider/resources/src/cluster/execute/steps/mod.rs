@@ -1,6 +1,7 @@
 //! One module for each kind of step. A step does one thing, and the planner decides when.
 //! `controller`, `disruption`, `node_names` and `reachability` have what several steps share.
 
+pub(crate) mod addons;
 pub(crate) mod bootstrap;
 pub(crate) mod change_disk;
 pub(crate) mod clean_up;

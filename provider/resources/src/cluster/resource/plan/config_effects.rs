@@ -9,6 +9,7 @@ use tf_provider::{Diagnostic, PlanContext, path};
 
 use super::config_changes::{ConfigChanges, Transition};
 use super::host_firewall::{check_ports, closes_talos_api};
+use crate::cilium;
 use crate::cluster::execute::refusals::{bullets, quoted};
 use crate::cluster::model::ClusterModel;
 use crate::cluster::spec::cluster::Spec;
@@ -115,6 +116,7 @@ pub(super) fn warn_about_effects(cx: &PlanContext<ProviderData>, changes: &Confi
             unpatched
                 .as_ref()
                 .is_some_and(|it| it.inline_manifest(name).is_some())
+                || (name == cilium::MANIFEST && cilium::supplied_in(next).is_some())
         };
         manifests.extend(
             running

@@ -6,6 +6,7 @@
 //! to do. `listed_config`, `listed`, `erasures` and `machine_effects` are about machines
 //! that the user lists.
 
+mod addons;
 mod addresses;
 pub(super) mod adoption;
 mod checks;
@@ -60,7 +61,7 @@ use self::credentials::{plan_credentials, plan_new_credentials};
 use self::extensions::plan_extensions;
 use self::groups::warn_about_groups;
 use self::kubernetes_upgrade::warn_about_addons;
-use self::nodes::new_node;
+use self::nodes::{new_node, unplanned_nodes};
 use self::public_endpoint::{has_private_nodes, plan_public_endpoint};
 use self::steps::check_new_steps;
 use super::delete::replacement_key;
@@ -123,9 +124,10 @@ pub(super) async fn create(
         etcd_snapshots::plan_restore(cx, plan, &mut errors).await;
     }
     errors.extend(secrets::check_generation_of_user(plan).err());
-    plan.nodes = nodes
-        .as_ref()
-        .map_or_else(Value::unknown, |nodes| new_nodes(cloud, plan, nodes).into());
+    plan.nodes = nodes.as_ref().map_or_else(
+        || unplanned_nodes(plan),
+        |nodes| new_nodes(cloud, plan, nodes).into(),
+    );
     let context = Context {
         cx,
         prior: None,

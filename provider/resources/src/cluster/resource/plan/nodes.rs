@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use clouds::{MachineRole, machine_name};
 use planner::{Action, ConfigChange, MachineId, Observation, Plan, Step};
 use tf_provider::{Diagnostics, Value};
 
@@ -24,19 +25,74 @@ pub(super) fn new_node(
     machine_type: Option<&String>,
 ) -> Node {
     Node {
-        role: node.role.as_str().into(),
-        pool: pool_value(node.role, &node.pool),
         machine_type: machine_type.map_or_else(Value::unknown, |name| non_empty(name)),
-        zone: Value::unknown(),
-        instance_id: Value::unknown(),
         private_ip: address(node).unwrap_or_else(Value::unknown),
-        public_ip: Value::unknown(),
         talos_version: plan
             .talos_version_of(&node.pool)
             .map_or_else(Value::unknown, |version| version.to_string().into()),
         schematic_id: plan.new_node_schematic(&node.pool, node.index),
-        config: Value::unknown(),
         reboots: 0.into(),
+        ..unknown_node(node.role, &node.pool)
+    }
+}
+
+/// Returns `nodes` for a plan without steps: the names, roles and pools, unless a count or the name
+/// of a pool is unknown. Terraform needs known keys for a `for_each` over the nodes.
+pub(super) fn unplanned_nodes(plan: &ClusterModel) -> Value<BTreeMap<String, Value<Node>>> {
+    let nodes = || {
+        let control_plane = plan.control_plane.known()?;
+        let mut blocks = vec![(
+            MachineRole::ControlPlane,
+            "",
+            &control_plane.count,
+            &control_plane.machine,
+        )];
+        if !plan.worker_pool.is_null() {
+            for pool in plan.worker_pool.known()? {
+                if !pool.has_groups()? {
+                    blocks.push((
+                        MachineRole::Worker,
+                        pool.name.as_str()?,
+                        &pool.count,
+                        &pool.machine,
+                    ));
+                }
+            }
+        }
+        let mut nodes = BTreeMap::new();
+        for (role, pool, count, machines) in blocks {
+            let indexes: Vec<i64> = if count.is_null() {
+                let listed = machines
+                    .known()?
+                    .iter()
+                    .map(|machine| machine.index.known().copied());
+                listed.collect::<Option<_>>()?
+            } else {
+                (0..*count.known()?).collect()
+            };
+            for index in indexes {
+                let name = machine_name(role, pool, u32::try_from(index).ok()?);
+                nodes.insert(name, unknown_node(role, pool).into());
+            }
+        }
+        Some(nodes)
+    };
+    nodes().map_or_else(Value::unknown, Value::Known)
+}
+
+fn unknown_node(role: MachineRole, pool: &str) -> Node {
+    Node {
+        role: role.as_str().into(),
+        pool: pool_value(role, pool),
+        machine_type: Value::unknown(),
+        zone: Value::unknown(),
+        instance_id: Value::unknown(),
+        private_ip: Value::unknown(),
+        public_ip: Value::unknown(),
+        talos_version: Value::unknown(),
+        schematic_id: Value::unknown(),
+        config: Value::unknown(),
+        reboots: Value::unknown(),
     }
 }
 

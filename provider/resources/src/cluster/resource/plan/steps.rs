@@ -4,11 +4,12 @@ use planner::{Approval, MachineId, Observation, Phase, Plan, Refusal, Step};
 use talos::config::Edit;
 use tf_provider::{Diagnostic, Diagnostics, PlanContext, Value};
 
+use super::addons::warn_about_addon_changes;
 use super::config_changes::ConfigChanges;
 use super::config_effects::{check_firewalls, check_import, warn_about_effects};
 use super::disk_encryption::check_volumes;
 use super::limit::{Allowed, hold_back};
-use super::nodes::PlannedNodes;
+use super::nodes::{PlannedNodes, unplanned_nodes};
 use super::replacements::check_hostname;
 use super::rollout::plan_rollout;
 use super::warnings::{warn_about_generations, warn_about_result, warn_about_workloads};
@@ -35,10 +36,11 @@ pub(super) async fn plan_steps(
         renew(&mut plan.kubeconfig);
         renew(&mut plan.talosconfig);
     }
-    // Without the secrets, nothing says whether the nodes have the write-only patches.
+    // Without the secrets, nothing says whether the nodes have the write-only patches. The plan
+    // assumes that they have all of them or, if their version changes, none.
     let is_assumed = private.is_some_and(|private| private.is_assumed);
     let spec = Spec::parse(plan).and_then(|spec| {
-        if is_assumed {
+        if is_assumed && plan.config_patches_wo_version == prior.config_patches_wo_version {
             Spec::parse(&plan.stored())
         } else {
             Some(spec)
@@ -124,13 +126,14 @@ pub(super) async fn plan_steps(
     let mut approval = Approval::of(observed, &steps);
     approval.outline = steps.outline(&target, observed, extensions);
     approval.is_partial = is_partial;
-    approval.removed_paths = changes.paths(Edit::Remove);
+    approval.removed_paths = &changes.paths(Edit::Remove) | &facts.attempted_paths;
     if !steps.steps.is_empty() {
         let detail = steps.describe(&target, observed, extensions, |pools| {
             changes.describe(pools)
         });
         plan_rollout(cx, (&steps, changes), &approval, &detail, prior, plan)?;
         warn_about_effects(cx, changes);
+        warn_about_addon_changes(cx, comparison, observed)?;
         cx.warn(
             Diagnostic::warning(format!("Nodes of cluster `{}` will change", spec.id.name))
                 .detail(detail),
@@ -290,7 +293,7 @@ pub(super) fn renew(credentials: &mut Value<String>) {
 
 /// Marks all attributes as unknown that steps can change.
 fn set_unknown(private: Option<&ClusterPrivate>, plan: &mut ClusterModel) {
-    plan.nodes = Value::unknown();
+    plan.nodes = unplanned_nodes(plan);
     plan.rollout = Value::unknown();
     plan.drift = Value::unknown();
     renew(&mut plan.talosconfig);

@@ -104,7 +104,7 @@ pub(super) async fn plan_update(
     let approval = plan_steps(cx, private, prior, plan).await?;
     // Without steps, the nodes already run what is configured. So the patches that an import has
     // left out need not be stored now.
-    if !before.is_empty() && approval.is_none() && !plan.nodes.is_unknown() {
+    if !before.is_empty() && approval.is_none() && !plan.drift.is_unknown() {
         let unchanged = ClusterModel {
             unstored_patches: prior.unstored_patches.clone(),
             nodes: prior.nodes.clone(),
