@@ -61,13 +61,16 @@ impl Launch {
     }
 
     pub(super) async fn announce(&self, cloud: &DigitalOcean, user_data: &[u8]) -> Result<()> {
-        match EncryptionKey::from_environment()? {
-            Some(key) => {
-                self.write(cloud, &self.key(), &key.encrypt(user_data)?)
-                    .await
-            }
-            None => self.write(cloud, &self.key(), user_data).await,
+        if let Some(key) = EncryptionKey::from_environment()? {
+            let encrypted = key.encrypt(user_data)?;
+            return self.write(cloud, &self.key(), &encrypted).await;
         }
+        // A run without the key must not undo the encryption of a cluster that has one. It fails
+        // here, because it cannot read the user data of the other nodes.
+        if let Some(other) = of_cluster(cloud, &self.cluster_id, CACHED).await?.first() {
+            other.user_data(cloud).await?;
+        }
+        self.write(cloud, &self.key(), user_data).await
     }
 
     pub(super) async fn user_data(
