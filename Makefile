@@ -62,7 +62,7 @@ test-guide: linux xtask ## Follow the first guide on real Talos nodes in Docker;
 
 test-cloud: ## Test a region's life cycle in a real account, which costs money (CLOUD=aws, gcp or digitalocean)
 	@$(BUILD_FOR_CLOUD) --bin test-cloud
-	@$(TOOLS) $(BUILT)/test-cloud --cloud $(CLOUD) --account '$(ACCOUNT)' --folder .test-cloud/$(CLOUD)
+	@$(TOOLS) $(BUILT)/test-cloud --cloud $(CLOUD) --account '$(ACCOUNT)' --admin-cidr '$(ADMIN_CIDR)' --folder .test-cloud/$(CLOUD)
 
 test-database: ## Test backup, restore and failover on real FoundationDB servers (TEST=restore, RECORD=1)
 	@$(XTASK) test --database $(TEST)

@@ -122,3 +122,14 @@
     - module talos-cluster input etcd_snapshots.keep = 10
     - module talos-cluster input ingress = false
     - module talos-cluster input tags = {}
+
+- old: "a cluster without allow lists"
+  replacement: "talos_api_allowed_cidrs"
+  lines:
+    - resource inferadb_cluster.kubernetes_api_allowed_cidrs = 0.0.0.0/0
+    - resource inferadb_cluster.talos_api_allowed_cidrs = 0.0.0.0/0
+
+- old: "a cluster without `secrets_in_state`"
+  replacement: "secrets_in_state = true"
+  lines:
+    - resource inferadb_cluster.secrets_in_state = true

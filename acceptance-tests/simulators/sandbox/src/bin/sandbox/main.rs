@@ -116,7 +116,7 @@ To use it, run these commands in another terminal:
 
   . {script}
   cp -r examples/quickstart /tmp/try && cd /tmp/try
-  export TF_VAR_cidr_block=$SANDBOX_NETWORK
+  export TF_VAR_cidr_block=$SANDBOX_NETWORK TF_VAR_admin_cidrs='[\"127.0.0.0/8\"]'
   terraform init && terraform apply
 
 {provider}
