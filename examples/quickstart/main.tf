@@ -17,6 +17,9 @@ resource "inferadb_cluster" "demo" {
   kubernetes_version = "1.36.8"
   ingress            = true
 
+  kubernetes_api_allowed_cidrs = var.admin_cidrs
+  talos_api_allowed_cidrs      = var.admin_cidrs
+
   control_plane {
     count        = 3
     machine_type = "medium"

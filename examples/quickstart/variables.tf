@@ -16,6 +16,11 @@ variable "cidr_block" {
   default     = "10.20.0.0/16"
 }
 
+variable "admin_cidrs" {
+  description = "CIDR blocks allowed to reach the Kubernetes API and the Talos API, such as `[\"203.0.113.7/32\"]`. Include the address that Terraform connects from."
+  type        = list(string)
+}
+
 variable "worker_count" {
   description = "Number of worker nodes. Changes scale the pool in place."
   type        = number

@@ -52,6 +52,9 @@ struct Options {
     /// CIDR block of the network
     #[arg(long, default_value = "10.199.0.0/16")]
     cidr_block: String,
+    /// CIDR block that may reach the cluster's APIs. It must have this computer's public address
+    #[arg(long, default_value = "")]
+    admin_cidr: String,
     /// Folder for the state
     #[arg(long)]
     folder: PathBuf,
@@ -76,6 +79,7 @@ async fn run(
         cloud,
         account,
         cidr_block,
+        admin_cidr,
         folder,
         ingress_seconds,
     }: Options,
@@ -89,10 +93,10 @@ async fn run(
         "This test costs money. It runs up to 5 instances and 2 load balancers in `{id}` on \
          {cloud}, possibly for hours."
     )?;
-    if id != account {
+    if id != account || admin_cidr.is_empty() {
         return Err(format!(
             "nothing was created. To accept the costs, run `make test-cloud CLOUD={cloud} \
-             ACCOUNT={id}`."
+             ADMIN_CIDR=ADDRESS/32 ACCOUNT={id}`, with this computer's public address."
         )
         .into());
     }
@@ -124,7 +128,7 @@ async fn run(
     let variables = json!({
         "environment": format!("test-{:06x}", RandomState::new().hash_one(0) >> 40),
         "control_plane": test.control_plane_size().await?.to_string(),
-        "cloud": cloud, "account": account, "cidr_block": cidr_block,
+        "cloud": cloud, "account": account, "cidr_block": cidr_block, "admin_cidr": admin_cidr,
         "talos": PREVIOUS_TALOS, "kubernetes": PREVIOUS_KUBERNETES, "workers": "1", "worker_type": "small",
         "manifest": "pods.yaml",
     });

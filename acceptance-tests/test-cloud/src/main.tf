@@ -30,6 +30,9 @@ resource "inferadb_cluster" "test" {
   kubernetes_version = var.test.kubernetes
   ingress            = true
 
+  kubernetes_api_allowed_cidrs = [var.test.admin_cidr]
+  talos_api_allowed_cidrs      = [var.test.admin_cidr]
+
   control_plane {
     count        = var.test.control_plane
     machine_type = "medium"

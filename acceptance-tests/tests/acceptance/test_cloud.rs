@@ -21,6 +21,7 @@ fn start_with(world: &World, workspace: &Workspace, account: &str, option: &str)
     let cidr = world.cidr();
     let arguments = [
         "--folder=state",
+        "--admin-cidr=127.0.0.0/8",
         "--cloud",
         &cloud,
         "--cidr-block",

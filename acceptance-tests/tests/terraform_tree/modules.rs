@@ -20,6 +20,7 @@ async fn start(module: &str, kind: Kind) -> Tree {
     let [first, second] = tree.cidr_blocks();
     let vpc_cidr = tree.sandbox.vpc_cidr().to_string();
     tree.set("TF_VAR_cidr_block", vpc_cidr);
+    tree.set("TF_VAR_admin_cidrs", r#"["127.0.0.0/8"]"#);
     tree.set(
         "TF_VAR_cidr_blocks",
         format!(r#"{{"nyc1": "{first}", "sfo1": "{second}"}}"#),

@@ -8,6 +8,9 @@ resource "inferadb_cluster" "batch" {
   talos_version      = "v1.14.1"
   kubernetes_version = "1.36.8"
 
+  kubernetes_api_allowed_cidrs = ["203.0.113.7/32"]
+  talos_api_allowed_cidrs      = ["203.0.113.7/32"]
+
   control_plane {
     count        = 3
     machine_type = "medium"

@@ -5,6 +5,9 @@ resource "inferadb_cluster" "prod_nyc1" {
   kubernetes_version = "1.36.8"
   ingress            = true # receives traffic from the region's ingress load balancer
 
+  kubernetes_api_allowed_cidrs = ["203.0.113.7/32"] # the address that you connect from
+  talos_api_allowed_cidrs      = ["203.0.113.7/32"]
+
   control_plane {
     count        = 3
     machine_type = "medium"

@@ -130,6 +130,7 @@ impl ClusterApi for Metal {
             .change(&cluster_id(&spec.scope, &spec.name), apply)
             .await?;
         cx.observer.observe(&state);
+        self.encrypt_secrets(&state.anchor_id).await?;
         Ok(state)
     }
 
@@ -138,8 +139,10 @@ impl ClusterApi for Metal {
         Ok(entry.map(|entry| entry.state()))
     }
 
-    async fn cluster_drift(&self, _: &ClusterSpec, _: &ClusterState) -> Result<Vec<String>> {
-        Ok(Vec::new())
+    async fn cluster_drift(&self, _: &ClusterSpec, state: &ClusterState) -> Result<Vec<String>> {
+        let encrypted = self.newly_encrypted(&state.anchor_id).await?;
+        let drift = encrypted.map(|_| "the secrets in the inventory are not encrypted".to_owned());
+        Ok(Vec::from_iter(drift))
     }
 
     async fn import_details(&self, _: &ClusterState, _: &RegionState) -> Result<ClusterImport> {
@@ -157,6 +160,11 @@ impl ClusterApi for Metal {
         ownership_id: &OwnershipId,
         _: VolumePolicy,
     ) -> Result<()> {
+        if let Some(entry) = self.store.read::<ClusterEntry>(anchor_id).await? {
+            let anchor = entry.anchor;
+            anchor.check_owner(ResourceKind::Cluster, ownership_id)?;
+            self.keep_secrets(anchor_id, ownership_id).await?;
+        }
         let note = |region: &mut Option<RegionEntry>| {
             if let Some(region) = region {
                 let owner = ownership_id.0.clone();

@@ -5,6 +5,7 @@
 //! | `regions/ENVIRONMENT/REGION.json` | the anchor of a region |
 //! | `clusters/ENVIRONMENT/REGION/NAME.json` | the anchor of a cluster, and its machines |
 //! | `secrets/ENVIRONMENT/REGION/NAME.yaml` | the secrets of a cluster |
+//! | `kept-secrets/ENVIRONMENT/REGION/NAME/OWNERSHIP_ID.yaml` | the secrets of a destroyed cluster whose machines keep running |
 //!
 //! The part between the folder and the extension is the ID of the anchor.
 
@@ -93,10 +94,6 @@ impl Store {
             location,
             changing: Mutex::default(),
         })
-    }
-
-    pub(crate) fn is_directory(&self) -> bool {
-        !self.location.starts_with(SCHEME)
     }
 
     /// Returns the content of an object, or `None` if it does not exist.

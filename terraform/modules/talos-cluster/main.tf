@@ -17,7 +17,7 @@ resource "inferadb_cluster" "this" {
   talos_api_allowed_cidrs      = var.talos_api_allowed_cidrs
 
   config_patches = var.config_patches
-  secrets_wo     = var.secrets_in_state == false ? var.secrets_wo : null
+  secrets_wo     = var.secrets_in_state == true ? null : var.secrets_wo
 
   dynamic "digitalocean" {
     for_each = nonsensitive(var.digitalocean_controller_token == null) && var.digitalocean_controller_token_wo_version == null ? [] : [true]

@@ -200,7 +200,7 @@ variable "service_cidr" {
 }
 
 variable "kubernetes_api_allowed_cidrs" {
-  description = "CIDR blocks allowed to reach the Kubernetes API (port 6443). Defaults to `0.0.0.0/0`. The API also requires a certificate or token."
+  description = "CIDR blocks allowed to reach the Kubernetes API (port 6443). Required for a new cluster with a public API, also to allow `0.0.0.0/0`. The API also requires a certificate or token."
   type        = list(string)
   default     = null
 
@@ -211,7 +211,7 @@ variable "kubernetes_api_allowed_cidrs" {
 }
 
 variable "talos_api_allowed_cidrs" {
-  description = "CIDR blocks allowed to reach the Talos API (port 50000). They must include the machine that runs Terraform. Defaults to `0.0.0.0/0`. The API also requires a client certificate."
+  description = "CIDR blocks allowed to reach the Talos API (port 50000). They must include the machine that runs Terraform. Required for a new cluster with a public API, also to allow `0.0.0.0/0`. The API also requires a client certificate."
   type        = list(string)
   default     = null
 
@@ -276,15 +276,15 @@ variable "etcd_snapshots" {
 ################################################################################
 
 variable "secrets_wo" {
-  description = "CA keys and tokens to create the cluster with, from `talosctl gen secrets`. Requires `secrets_in_state = false`."
+  description = "CA keys and tokens to create the cluster with, from `talosctl gen secrets`. Conflicts with `secrets_in_state = true`."
   type        = string
   default     = null
   ephemeral   = true
   sensitive   = true
 
   validation {
-    condition     = var.secrets_in_state == false || try(length(var.secrets_wo), 0) == 0
-    error_message = "`secrets_wo` requires `secrets_in_state = false`."
+    condition     = var.secrets_in_state != true || try(length(var.secrets_wo), 0) == 0
+    error_message = "The state would have the secrets in `secrets_wo`. Set `secrets_in_state = false`."
   }
 }
 

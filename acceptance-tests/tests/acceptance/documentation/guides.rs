@@ -20,6 +20,7 @@ use terraform_driver::workspace::Install;
 use terraform_driver::{Kind, Workspace};
 use test_support::repository;
 
+use crate::harness::configuration::ANYWHERE;
 use crate::harness::world::{World, tool};
 
 /// What differs from run to run: a pattern, and the text that replaces it on both sides.
@@ -194,7 +195,10 @@ async fn follow(kind: Kind, guide: &str) {
     workspace
         .write(
             "terraform.tfvars",
-            &format!("cidr_block = \"{}\"\n", world.cidr()),
+            &format!(
+                "cidr_block = \"{}\"\nadmin_cidrs = {ANYWHERE}\n",
+                world.cidr()
+            ),
         )
         .unwrap();
     let steps = steps(&guide);
@@ -268,6 +272,7 @@ async fn create_in_a_new_account(kind: Kind) {
         .unwrap();
     workspace.set("TF_VAR_provider_type", cloud);
     workspace.set("TF_VAR_cidr_block", world.cidr());
+    workspace.set("TF_VAR_admin_cidrs", r#"["127.0.0.0/8"]"#);
     let mut configuration = fs::read_to_string(workspace.path().join("main.tf")).unwrap();
     for step in steps(&guide) {
         if let Step::Edit { old, new } = step {

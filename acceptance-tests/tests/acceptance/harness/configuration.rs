@@ -36,7 +36,19 @@ pub(crate) struct Cluster {
     /// Custom Talos image.
     pub(crate) image: Option<String>,
     pub(crate) extra: String,
+    /// Whether to leave out [`OPEN_SETTINGS`].
+    pub(crate) has_defaults: bool,
 }
+
+/// What a cluster has unless `extra` names the attribute. Most scenarios are not about access, and
+/// read the secrets from the state.
+const OPEN_SETTINGS: [(&str, &str); 3] = [
+    ("kubernetes_api_allowed_cidrs", ANYWHERE),
+    ("talos_api_allowed_cidrs", ANYWHERE),
+    ("secrets_in_state", "true"),
+];
+/// An allow list for all addresses, in HCL.
+pub(crate) const ANYWHERE: &str = r#"["0.0.0.0/0"]"#;
 
 impl Default for Cluster {
     fn default() -> Self {
@@ -50,7 +62,18 @@ impl Default for Cluster {
             worker_type: "large".to_owned(),
             image: None,
             extra: String::new(),
+            has_defaults: false,
         }
+    }
+}
+
+impl Cluster {
+    fn open_settings(&self) -> String {
+        let unset = OPEN_SETTINGS
+            .iter()
+            .filter(|(name, _)| !self.has_defaults && !self.extra.contains(name));
+        let lines = unset.map(|(name, value)| format!("{name} = {value}"));
+        lines.collect::<Vec<_>>().join("\n  ")
     }
 }
 
@@ -146,6 +169,7 @@ resource "inferadb_region" "nyc1" {{
                 .image
                 .as_ref()
                 .map_or_default(|image| format!("image = \"{image}\""));
+            let open_settings = cluster.open_settings();
             let _ = write!(
                 hcl,
                 r#"
@@ -155,6 +179,7 @@ resource "inferadb_cluster" "demo" {{
   talos_version      = "{talos_version}"
   kubernetes_version = "{kubernetes_version}"
   {image}
+  {open_settings}
 
   control_plane {{
     count        = {control_plane}

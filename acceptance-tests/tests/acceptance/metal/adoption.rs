@@ -323,13 +323,10 @@ async fn a_failed_adoption_leaves_the_cluster_alone(kind: Kind) {
 #[acceptance(slow)]
 async fn a_cluster_whose_state_is_lost_is_adopted_again(kind: Kind) {
     let mut lab = Lab::start(kind).await;
-    // So that the inventory has the secrets as plain text.
-    lab.workspace.unset("INFERADB_ENCRYPTION_KEY");
     lab.list(1, 1).await;
     lab.cluster.workers[0].index = 7;
     lab.apply().await.succeeds();
-    let secrets =
-        std::fs::read_to_string(lab.inventory().join("secrets/test/lab/demo.yaml")).unwrap();
+    let secrets = lab.export_secrets().await;
     lab.workspace.write("secrets.yaml", &secrets).unwrap();
     lab.workspace.set("TF_VAR_secrets", secrets);
     std::fs::remove_file(lab.workspace.path().join("terraform.tfstate")).unwrap();

@@ -13,6 +13,7 @@ use terraform_driver::Kind;
 use super::lab::{BUCKET, Lab, reset, suggested_adoption};
 use crate::harness::imports::import_finished;
 use crate::harness::kubernetes::node_names;
+use crate::harness::leaks;
 use crate::harness::signals::Signal;
 
 const REBUILD: &str = "INFERADB_REBUILD_INVENTORY";
@@ -70,7 +71,11 @@ async fn an_inventory_of_a_newer_release_loses_nothing(kind: Kind) {
 
 #[acceptance(slow)]
 async fn rebuilds_lost_inventory_from_the_state(kind: Kind) {
-    let mut lab = Lab::with_cluster(kind, 1, 1).await;
+    let mut lab = Lab::start(kind).await;
+    lab.list(1, 1).await;
+    lab.cluster.extra = "secrets_in_state = true".to_owned();
+    lab.apply().await.succeeds();
+    lab.nodes().take_erasures();
     let owner = async |lab: &Lab| {
         let region = lab.workspace.attributes("inferadb_region.nyc1").await;
         region.unwrap()["ownership_id"].clone()
@@ -81,6 +86,9 @@ async fn rebuilds_lost_inventory_from_the_state(kind: Kind) {
     std::fs::create_dir(lab.inventory()).unwrap();
     let before = lab.world.ledger().newest();
     lab.apply().await.fails().says(&["is missing", REBUILD]);
+    let destroy = ["destroy", "-json", "-auto-approve", "-refresh=false"];
+    let refused = lab.workspace.run(&destroy).await.unwrap().fails();
+    refused.says(&["Only the state has the secrets"]);
     lab.workspace.set(REBUILD, "true");
     lab.plan()
         .await
@@ -121,7 +129,6 @@ async fn a_bucket_has_no_unencrypted_key(kind: Kind) {
     let mut lab = Lab::start(kind).await;
     lab.use_bucket();
     lab.list(1, 0).await;
-    lab.cluster.extra = "secrets_in_state = false".to_owned();
     let (name, key) = lab
         .world
         .env()
@@ -213,6 +220,38 @@ async fn the_inventory_of_a_destroyed_cluster_is_not_taken_for_lost(kind: Kind) 
     assert!(objects().keys().eq(["regions/test/lab.json"]));
     lab.workspace.destroy().await.unwrap().succeeds();
     assert!(objects().is_empty());
+}
+
+#[acceptance]
+async fn the_secrets_are_encrypted_and_outlive_a_destroy(kind: Kind) {
+    let mut lab = Lab::with_cluster(kind, 1, 0).await;
+    let assert_has_no_key = |lab: &Lab| {
+        let state = "../terraform.tfstate".to_owned();
+        for name in files(&lab.inventory()).into_iter().chain([state]) {
+            let content = std::fs::read(lab.inventory().join(&name)).unwrap();
+            leaks::assert_free_of(&name, &content, &[leaks::PRIVATE_KEY]);
+        }
+    };
+    assert_has_no_key(&lab);
+
+    // The first release wrote plain text if the user had no key.
+    let plain = lab.export_secrets().await + "    caGeneration: \"0\"\n";
+    std::fs::write(lab.inventory().join("secrets/test/lab/demo.yaml"), plain).unwrap();
+    lab.apply().await.succeeds();
+    assert_has_no_key(&lab);
+
+    let destroyed = lab.workspace.destroy().await.unwrap().succeeds();
+    let [kept] = &files(&lab.inventory())[..] else {
+        panic!("{:?}", files(&lab.inventory()));
+    };
+    assert!(kept.starts_with("kept-secrets/test/lab/demo/"), "{kept}");
+    assert_has_no_key(&lab);
+
+    lab.cluster.metal = suggested_adoption(&destroyed);
+    lab.apply().await.succeeds();
+    lab.plan().await.is_empty_plan();
+    assert_eq!(node_names(&lab.workspace).await.len(), 1);
+    assert_eq!(lab.nodes().take_erasures(), [""; 0]);
 }
 
 #[acceptance(slow)]

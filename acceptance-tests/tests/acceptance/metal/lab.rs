@@ -224,6 +224,13 @@ impl Lab {
         run.finish(self.workspace.limit()).await.unwrap()
     }
 
+    /// Returns the `secrets.yaml` of the cluster.
+    pub(super) async fn export_secrets(&self) -> String {
+        let export = ["export", "test/metal/local/lab/demo", "--output", "export"];
+        self.command(&export).await.succeeds();
+        std::fs::read_to_string(self.workspace.path().join("export/secrets.yaml")).unwrap()
+    }
+
     pub(super) async fn wait_until_ready(&self, names: &[&str]) {
         while !names.iter().all(|name| self.nodes().is_ready(name)) {
             tokio::time::sleep(std::time::Duration::from_millis(20)).await;

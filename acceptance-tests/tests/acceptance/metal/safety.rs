@@ -189,7 +189,7 @@ async fn neither_repairs_nor_forgets_a_machine_that_does_not_respond(kind: Kind)
         .await
         .unwrap()
         .succeeds()
-        .warns(&["keep running", "inferadb export test/metal/local/lab/demo"]);
+        .warns(&["keep running", "kept-secrets"]);
     assert_eq!(lab.world.ledger().count(&Matcher::talos("Reset")), 0);
     assert!(lab.nodes().is_ready("m2"));
 }

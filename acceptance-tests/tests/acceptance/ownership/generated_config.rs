@@ -9,6 +9,7 @@ use test_support::folders::entries;
 use test_support::repository;
 
 use crate::harness::cloud::Cloud;
+use crate::harness::configuration::ANYWHERE;
 use crate::harness::imports::assert_state_is_a_configuration;
 use crate::harness::world::World;
 
@@ -33,6 +34,7 @@ async fn of_the_quickstart(kind: Kind) {
         .unwrap();
     workspace.set("TF_VAR_provider_type", world.region().provider_type);
     workspace.set("TF_VAR_cidr_block", world.cidr());
+    workspace.set("TF_VAR_admin_cidrs", ANYWHERE);
     check(&world, workspace).await;
 }
 
@@ -51,6 +53,7 @@ async fn of_the_examples_of_all_resources(kind: Kind) {
             .replace("\"aws\"", &format!("\"{}\"", region.provider_type));
     }
     let workspace = world.workspace(kind, &region);
+    hcl = hcl.replace("203.0.113.7/32", "127.0.0.0/8");
     workspace
         .write("main.tf", &hcl.replace("10.10.0.0/16", &world.cidr()))
         .unwrap();

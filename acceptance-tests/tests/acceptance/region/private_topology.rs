@@ -117,7 +117,9 @@ async fn terraform_outside_the_network_uses_a_public_endpoint(kind: Kind) {
   talos_api_allowed_cidrs      = ["127.0.0.1/32"]"#;
     let world = World::start().await;
     world.nodes().unwrap().set_isolated(true);
-    let workspace = world.workspace(kind, &cluster(&world, "public_endpoint = true"));
+    let without_lists = cluster(&world, "public_endpoint = true")
+        .with_cluster(|cluster| cluster.has_defaults = true);
+    let workspace = world.workspace(kind, &without_lists);
     workspace
         .plan()
         .await

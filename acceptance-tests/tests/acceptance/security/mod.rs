@@ -3,6 +3,7 @@
 mod bucket_owners;
 mod ca_rotation;
 mod credentials;
+mod defaults;
 mod join_tokens;
 mod oidc_issuer;
 mod other_environments;

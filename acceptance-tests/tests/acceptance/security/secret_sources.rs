@@ -4,6 +4,7 @@ use acceptance_macros::acceptance;
 use terraform_driver::{Kind, Workspace};
 use test_support::versions::{KUBERNETES, PREVIOUS_KUBERNETES};
 
+use super::defaults::cluster_without_a_key;
 use super::secret_store::{KEY, Planner, STORE, command, write};
 use crate::cluster::snapshot_bucket;
 use crate::harness::assertions::cluster;
@@ -107,9 +108,7 @@ async fn the_secrets_of_another_cluster_are_never_used(kind: Kind) {
 
 /// Creates a cluster without an encryption key, and moves its secrets to the store with one.
 async fn add_a_key(world: &World, kind: Kind) -> Workspace {
-    let mut workspace = world.workspace(kind, &world.two_nodes(""));
-    workspace.unset(KEY);
-    workspace.apply().await.unwrap().succeeds();
+    let mut workspace = cluster_without_a_key(world, kind).await;
     Planner(None).end(world, &mut workspace);
     assert!(issued_ca(world, &workspace).await.is_some());
 

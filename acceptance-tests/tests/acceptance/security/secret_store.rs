@@ -325,7 +325,6 @@ async fn refuses_what_would_expose_or_mix_secrets(kind: Kind) {
         .fails()
         .says(&[KEY, "openssl rand"]);
     assert_eq!(world.created_instances(), 0);
-    assert_has_no_keys(&workspace);
     planner.end(&world, &mut workspace);
     workspace.apply().await.unwrap().succeeds();
 

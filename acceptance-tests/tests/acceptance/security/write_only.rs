@@ -281,7 +281,8 @@ async fn pass_through_the_module(kind: Kind) {
           control_plane = {{ count = 1 }}
           worker_pools  = {{ general = {{ count = 1 }}, own = {{ count = 1 }} }}
 
-          secrets_in_state                         = false
+          kubernetes_api_allowed_cidrs             = ["0.0.0.0/0"]
+          talos_api_allowed_cidrs                  = ["0.0.0.0/0"]
           secrets_wo                               = var.talos_secrets
           config_patches_wo                        = [{REGISTRY}]
           control_plane_config_patches_wo          = {}

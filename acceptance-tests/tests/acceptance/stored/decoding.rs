@@ -157,6 +157,9 @@ resource "inferadb_cluster" "restored" {{
   talos_version      = {talos}
   kubernetes_version = {kubernetes}
 
+  kubernetes_api_allowed_cidrs = ["0.0.0.0/0"]
+  talos_api_allowed_cidrs      = ["0.0.0.0/0"]
+
   control_plane {{
     count        = 1
     machine_type = "medium"

@@ -313,6 +313,9 @@ resource "inferadb_cluster" "vault" {{
   secrets_in_state   = false
   {protection}
 
+  kubernetes_api_allowed_cidrs = ["0.0.0.0/0"]
+  talos_api_allowed_cidrs      = ["0.0.0.0/0"]
+
   control_plane {{
     count        = 1
     machine_type = "medium"

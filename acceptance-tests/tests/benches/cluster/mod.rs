@@ -37,6 +37,9 @@ resource "inferadb_cluster" "demo" {{
   kubernetes_version = "{PREVIOUS_KUBERNETES}"
   pod_cidr           = "10.240.0.0/14"
 
+  kubernetes_api_allowed_cidrs = ["0.0.0.0/0"]
+  talos_api_allowed_cidrs      = ["0.0.0.0/0"]
+
   control_plane {{
     count        = {CONTROL_PLANE_NODES}
     machine_type = "medium"

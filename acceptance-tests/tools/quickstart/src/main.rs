@@ -67,7 +67,7 @@ async fn quickstart(console: &Console, options: &Options) -> Result<()> {
     let workspace = Workspace::new(tool, Install::Mirror, sandbox.env())?;
     workspace.copy_from(&repository().join("examples/quickstart"))?;
     let variables = format!(
-        "provider_type = {:?}\ncidr_block    = {:?}\n",
+        "provider_type = {:?}\ncidr_block    = {:?}\nadmin_cidrs   = [\"127.0.0.0/8\"]\n",
         options.cloud.provider_type(),
         sandbox.vpc_cidr()
     );

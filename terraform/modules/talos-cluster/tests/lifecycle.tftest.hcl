@@ -9,6 +9,12 @@ variables {
   control_plane = { count = 3, machine_type = "small" }
   worker_pools  = { general = { count = 1 } }
 
+  kubernetes_api_allowed_cidrs = ["0.0.0.0/0"]
+  talos_api_allowed_cidrs      = ["0.0.0.0/0"]
+
+  # A later run stores credentials in the state.
+  secrets_in_state = true
+
   # In a test, Terraform 1.11 cannot apply an ephemeral variable that has no value.
   config_patches_wo                = []
   control_plane_config_patches_wo  = []

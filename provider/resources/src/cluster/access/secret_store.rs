@@ -67,8 +67,7 @@ pub(crate) async fn apply(
     plan: &ClusterModel,
     keyring: &Keyring,
 ) -> Result<(), Diagnostics> {
-    let summary = format!("Cannot store the secrets of cluster `{}`", anchor.name);
-    let failed = |error| Diagnostics::from(diagnostics::apply_error(&summary, &error));
+    let failed = |error| unwritable(anchor, plan, &error);
     if !plan.fills_secret_store() {
         return delete(cloud, anchor).await.map_err(failed);
     }
@@ -78,15 +77,51 @@ pub(crate) async fn apply(
     let is_current = match read(cloud, anchor).await? {
         Stored::Keyring(it) => it.bundle == keyring.bundle && it.generation == keyring.generation,
         Stored::Missing => false,
-        Stored::Denied(error) => return Err(unreadable(anchor, &error)),
+        Stored::Denied(error) => return Err(unwritable(anchor, plan, &error)),
     };
     if is_current || keyring.is_rotating() {
         return Ok(());
     }
+    write(cloud, anchor, plan, keyring).await
+}
+
+/// Writes the copy if it does not exist.
+pub(crate) async fn write_if_missing(
+    cloud: &dyn Cloud,
+    anchor: &AnchorResource,
+    state: &ClusterModel,
+    keyring: &Keyring,
+) -> Result<(), Diagnostics> {
+    match read(cloud, anchor).await? {
+        Stored::Missing => write(cloud, anchor, state, keyring).await,
+        Stored::Keyring(_) | Stored::Denied(_) => Ok(()),
+    }
+}
+
+async fn write(
+    cloud: &dyn Cloud,
+    anchor: &AnchorResource,
+    model: &ClusterModel,
+    keyring: &Keyring,
+) -> Result<(), Diagnostics> {
     require(cloud.cluster_secrets(), "secret stores")?
-        .write_cluster_secrets(anchor, &keyring.to_file(&Spec::require(plan)?))
+        .write_cluster_secrets(anchor, &keyring.to_file(&Spec::require(model)?))
         .await
-        .map_err(failed)
+        .map_err(|error| unwritable(anchor, model, &error))
+}
+
+fn unwritable(anchor: &AnchorResource, model: &ClusterModel, error: &clouds::Error) -> Diagnostics {
+    let summary = format!("Cannot store the secrets of cluster `{}`", anchor.name);
+    let diagnostic = diagnostics::apply_error(&summary, error);
+    let has_other_place = model.uses_secret_store() && !model.lists_machines();
+    if !has_other_place || !matches!(error, clouds::Error::Denied { .. }) {
+        return diagnostic.into();
+    }
+    let detail = format!(
+        "{}\n\nTo store the secrets in the state instead, set `secrets_in_state = true`.",
+        diagnostic.detail_text()
+    );
+    diagnostic.detail(detail).into()
 }
 
 /// Deletes the copy, if the cluster has one.

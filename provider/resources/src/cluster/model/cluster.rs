@@ -81,13 +81,15 @@ pub(crate) struct ClusterModel {
     #[attr(optional, default = "10.96.0.0/12", requires_replace, validate = validators::service_cidr)]
     pub(crate) service_cidr: Value<String>,
     /// IPv4 CIDR blocks allowed to reach the Kubernetes API (port 6443). Include the address that
-    /// Terraform connects from. Defaults to `0.0.0.0/0`. In a public region on AWS, restricting
+    /// Terraform connects from. Required for a new cluster with a public API, also to allow
+    /// `0.0.0.0/0`. Otherwise, all addresses are allowed. In a public region on AWS, restricting
     /// access limits the cluster to 240 nodes, because each node then needs its own firewall rule.
     /// Not supported on Docker.
     #[attr(optional, computed, stable, validate = validators::cidr_list)]
     pub(crate) kubernetes_api_allowed_cidrs: Value<Vec<Value<String>>>,
     /// IPv4 CIDR blocks allowed to reach the Talos API (port 50000) on the load balancer and on
-    /// each node. Include the address that Terraform connects from. Defaults to `0.0.0.0/0`. On
+    /// each node. Include the address that Terraform connects from. Required for a new cluster with
+    /// a public API, also to allow `0.0.0.0/0`. Otherwise, all addresses are allowed. On
     /// DigitalOcean, it must equal `kubernetes_api_allowed_cidrs`. Not supported on Docker.
     #[attr(optional, computed, stable, validate = validators::cidr_list)]
     pub(crate) talos_api_allowed_cidrs: Value<Vec<Value<String>>>,
@@ -98,10 +100,9 @@ pub(crate) struct ClusterModel {
     #[attr(optional, computed, stable, validate = firewall::validate)]
     pub(crate) firewall_rules: Value<Vec<Value<FirewallRule>>>,
     /// Whether the API load balancer has a public address. Always `true` in a region with
-    /// `topology = "public"`. Defaults to `false` in a private region. To set it to `true` there,
-    /// also set `kubernetes_api_allowed_cidrs` and `talos_api_allowed_cidrs`. Without a public
-    /// address, Terraform needs a route to the region's network. You cannot change this attribute
-    /// on an existing cluster. Only supported on AWS and Google Cloud.
+    /// `topology = "public"`. Defaults to `false` in a private region. Without a public address,
+    /// Terraform needs a route to the region's network. You cannot change this attribute on an
+    /// existing cluster. Only supported on AWS and Google Cloud.
     #[attr(optional, computed, stable)]
     pub(crate) public_endpoint: Value<bool>,
     /// DNS name of the Kubernetes API in `endpoint` and in kubeconfigs, such as `k8s.example.com`.
@@ -124,16 +125,18 @@ pub(crate) struct ClusterModel {
     #[attr(optional, sensitive, write_only)]
     pub(crate) config_patches_wo: Value<Vec<Value<String>>>,
     /// Whether the state has the cluster's CA keys and tokens. With `false`, the cloud's secret store
-    /// has them, and plans also work for those who cannot read it. `false` is not supported on
-    /// Docker.
-    #[attr(optional, default = true)]
+    /// has them, and plans also work for those who cannot read it. Defaults to `false` for a new
+    /// cluster, and to `true` on Docker, which has no secret store. An existing cluster keeps its
+    /// value.
+    #[attr(optional, computed, stable)]
     pub(crate) secrets_in_state: Value<bool>,
     /// CA keys and tokens to create the cluster with: the content of a file from
-    /// `talosctl gen secrets`. Requires `secrets_in_state = false`. You can remove it once the
-    /// cluster exists. Defaults to new secrets.
+    /// `talosctl gen secrets`. Conflicts with `secrets_in_state = true`. You can remove it once
+    /// the cluster exists. Defaults to new secrets.
     #[attr(optional, sensitive, write_only)]
     pub(crate) secrets_wo: Value<String>,
-    /// Whether to store `kubeconfig` and `talosconfig` in the state.
+    /// Whether to store `kubeconfig` and `talosconfig` in the state. Requires
+    /// `secrets_in_state = true`.
     #[attr(optional, default = false)]
     pub(crate) credentials_in_state: Value<bool>,
     /// Whether the cluster can use its cloud: the cloud controller manager runs and, where the

@@ -26,7 +26,8 @@ pub(crate) struct MetalCluster {
     #[attr(optional)]
     pub(crate) talosctl_defaults: Value<bool>,
     /// Whether a destroy resets all machines to maintenance mode. Apply this setting before you
-    /// destroy the cluster. Defaults to `false`, which leaves them running.
+    /// destroy the cluster. Defaults to `false`, which leaves them running, and keeps their
+    /// secrets in the inventory.
     #[attr(optional)]
     pub(crate) wipe_on_destroy: Value<bool>,
     /// Whether a machine switches itself off after a reset. Set it if machines would not return to
@@ -50,9 +51,9 @@ pub(crate) struct Adopt {
     /// Talos version that its machine configs were generated for, such as `v1.12.0`.
     #[attr(required, validate = validators::talos_version)]
     pub(crate) config_contract: Value<String>,
-    /// Ownership ID in the inventory of a cluster that the provider has finished, but that no state
-    /// has. The error about such a cluster shows it. The adoption then needs no `secrets_wo`, and
-    /// replaces this ID.
+    /// Ownership ID of a cluster whose secrets the inventory has, but that no state has. The error
+    /// about such a cluster shows it, and so does a destroy. The adoption then needs no
+    /// `secrets_wo`, and replaces this ID.
     #[attr(optional)]
     pub(crate) ownership_id: Value<String>,
 }

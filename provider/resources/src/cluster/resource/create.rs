@@ -117,7 +117,14 @@ pub(super) async fn create(
         &planned,
         &region_context,
     ));
-    let get_secrets = choose_secrets(cloud, anchor.as_ref(), &plan, restore.as_ref(), &existing);
+    let get_secrets = async {
+        match &running {
+            Some(running) => Ok(running.secrets.clone()),
+            None => {
+                choose_secrets(cloud, anchor.as_ref(), &plan, restore.as_ref(), &existing).await
+            }
+        }
+    };
     let (cluster, bundle) = tokio::try_join!(apply_cluster, get_secrets)?;
     let cluster = listed::set_endpoints(cloud, &plan, cluster, &recorder)
         .await

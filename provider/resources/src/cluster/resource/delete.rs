@@ -3,8 +3,7 @@
 use clouds::OwnershipId;
 use tf_provider::{Diagnostic, Diagnostics};
 
-use super::listed;
-use super::volumes;
+use super::{inventory, listed, volumes};
 use crate::cluster::access::secret_store;
 use crate::cluster::model::{ClusterModel, parse_region_id};
 use crate::cluster::state::private::{ClusterPrivate, PlannedPrivate};
@@ -63,6 +62,9 @@ pub(super) async fn delete(
         .map_err(failed)?
     else {
         listed::check_nothing_to_wipe(prior, &planned.erasures)?;
+        if private.keyring.is_some() && inventory::is_lost(cloud, prior).await.map_err(failed)? {
+            return Err(listed::only_copy_of_secrets(prior).into());
+        }
         tracing::info!(
             cluster = id,
             "the cluster is already deleted, or another state has adopted it"
@@ -86,9 +88,17 @@ pub(super) async fn delete(
         &planned.erasures,
     )
     .await?;
-    // The copy in the secret store goes first, because only the anchor leads to it. If the deletion
-    // then fails, the user data still has the secrets.
-    secret_store::delete(cloud, anchor).await.map_err(failed)?;
+    if listed::leaves_machines_running(prior, machines.len()) {
+        // Without the secrets, nobody could get credentials for these machines, or reset them. The
+        // inventory keeps whatever file it still has when the cluster is deleted.
+        if let Some(keyring) = &private.keyring {
+            secret_store::write_if_missing(cloud, anchor, prior, keyring).await?;
+        }
+    } else {
+        // The copy in the secret store goes first, because only the anchor leads to it. If the
+        // deletion then fails, the user data still has the secrets.
+        secret_store::delete(cloud, anchor).await.map_err(failed)?;
+    }
     cloud
         .delete_cluster(
             &anchor.id,

@@ -41,6 +41,24 @@ pub(super) fn wipes_on_destroy(state: &ClusterModel) -> bool {
     state.has_metal_flag(|metal| &metal.wipe_on_destroy) && !is_adopting
 }
 
+/// Returns whether listed machines can outlive a destroy. `machines` is how many are not reset yet.
+pub(super) fn leaves_machines_running(state: &ClusterModel, machines: usize) -> bool {
+    if wipes_on_destroy(state) {
+        !state.given_up_nodes().is_empty()
+    } else {
+        state.lists_machines() && machines > 0
+    }
+}
+
+/// Returns the error for a destroy that would delete a state whose inventory is lost.
+pub(super) fn only_copy_of_secrets(state: &ClusterModel) -> Diagnostic {
+    let name = state.name.display();
+    Diagnostic::error(format!("Only the state has the secrets of cluster `{name}`")).detail(
+        "The machines keep running, and the inventory is missing. Nothing was changed. Apply first, \
+         which writes the inventory again. To give the secrets up, run `terraform state rm`.",
+    )
+}
+
 /// Fails if a destroy cannot do the resets of its plan, because it has found no inventory.
 pub(super) fn check_nothing_to_wipe(
     state: &ClusterModel,

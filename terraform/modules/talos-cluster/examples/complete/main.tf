@@ -6,6 +6,11 @@ variable "cidr_block" {
   default     = "10.10.0.0/16"
 }
 
+variable "admin_cidrs" {
+  description = "CIDR blocks allowed to reach the Kubernetes API and the Talos API, such as `[\"203.0.113.7/32\"]`. Include the address that Terraform connects from."
+  type        = list(string)
+}
+
 provider "inferadb" {
   environment = "example"
 }
@@ -40,8 +45,9 @@ module "cluster" {
 
   config_patches = [file("${path.module}/../../../../talos/patches/since-v1.14/common/kubelet.yaml")]
 
-  talos_api_allowed_cidrs = ["0.0.0.0/0"]
-  tags                    = { owner = "platform" }
+  kubernetes_api_allowed_cidrs = var.admin_cidrs
+  talos_api_allowed_cidrs      = var.admin_cidrs
+  tags                         = { owner = "platform" }
 }
 
 output "endpoint" {

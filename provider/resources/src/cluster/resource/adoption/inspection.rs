@@ -58,6 +58,8 @@ pub(super) struct RunningNode {
 /// A cluster that can be adopted.
 pub(in crate::cluster::resource) struct RunningCluster {
     pub(super) nodes: Vec<(DesiredNode, RunningNode)>,
+    /// The secrets that its nodes have accepted.
+    pub(in crate::cluster::resource) secrets: SecretsBundle,
     /// What the adoption changes in the machine configs, and on which nodes.
     pub(in crate::cluster::resource) changes: BTreeMap<Change, BTreeSet<String>>,
     /// The Kubernetes nodes that no `machine` block lists.
@@ -141,6 +143,7 @@ pub(in crate::cluster::resource) async fn inspect(
     let running = collect(join_all(reads).await)?;
     let mut cluster = RunningCluster {
         nodes: Vec::new(),
+        secrets: bundle.clone(),
         changes: BTreeMap::new(),
         unlisted: Vec::new(),
         approval: Approval::default(),

@@ -62,14 +62,21 @@ pub(in crate::cluster::resource) async fn check_existing(
     let detail = format!(
         "An earlier apply created it, so a state may already manage it. Nothing was changed.\n\n\
          If that apply was killed before Terraform saved the cluster, or if the state is lost, put \
-         this into the block `metal`, and apply:\n\n    \
-         adopt {{\n      config_contract = \"{contract}\"\n      ownership_id    = \"{owner}\"\n    }}"
+         this into the block `metal`, and apply:\n\n{}",
+        adopt_block(contract, owner)
     );
     Err(
         Diagnostic::error(format!("Cluster `{name}` already exists"))
             .detail(detail)
             .at(path!("name"))
             .into(),
+    )
+}
+
+/// Returns the indented block with which a state takes a cluster that the inventory knows.
+pub(super) fn adopt_block(contract: &str, owner: &str) -> String {
+    format!(
+        "    adopt {{\n      config_contract = \"{contract}\"\n      ownership_id    = \"{owner}\"\n    }}"
     )
 }
 

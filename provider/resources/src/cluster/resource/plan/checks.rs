@@ -4,8 +4,8 @@ use tf_provider::Diagnostics;
 
 use super::context::Context;
 use super::{
-    addresses, cloud, cloud_id, config, disk_key, etcd_snapshots, firewall, groups,
-    ingress_targets, integration, kubernetes_upgrade, machine_configs, machine_types,
+    addresses, cloud, cloud_id, config, disk_key, etcd_snapshots, exposure, firewall, groups,
+    ingress_targets, integration, keys, kubernetes_upgrade, machine_configs, machine_types,
     pool_versions, quota, replacements,
 };
 
@@ -16,6 +16,8 @@ pub(super) async fn run(context: Context<'_>, mut errors: Diagnostics) -> Result
     config::check_region(context, &mut errors);
     replacements::check_generations(context, &mut errors);
     disk_key::check_region(context, &mut errors);
+    keys::check_location(context, &mut errors);
+    exposure::check(context, &mut errors).await;
     firewall::check_firewall(context, &mut errors).await;
     ingress_targets::check_ingress_targets(context);
     ingress_targets::note_ingress(context);

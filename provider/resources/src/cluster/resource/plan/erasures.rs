@@ -7,6 +7,7 @@ use futures_util::future::join_all;
 use planner::listed::{Erasures, InventoryEntry, VolumeDisks};
 use tf_provider::{Diagnostic, Diagnostics, PlanContext, Value, path};
 
+use super::adoption::adopt_block;
 use super::config::patch_lists;
 use super::machine_effects::{MachineEffects, WaitingMachines};
 use crate::cluster::access::listed::{RESET_LOSS_TAG, SYSTEM_DISK_TAG, tag};
@@ -153,11 +154,14 @@ pub(in crate::cluster::resource) fn plan_destroy(
             prior.name.display()
         );
         cx.warn(Diagnostic::warning(summary).detail(format!(
-            "The destroy deletes the inventory, with the cluster's secrets. Without them, nobody can \
-             manage the machines. To save them, set `INFERADB_METAL_INVENTORY`, and first run \
-             `terraform-provider-inferadb export {} --output DIR`. To reset the machines instead, which erases their data, first \
-             apply `wipe_on_destroy = true`.",
-            prior.id.display()
+            "The inventory keeps the cluster's secrets, in the folder `kept-secrets`. To manage the \
+             machines again, put this into the block `metal`, and apply:\n\n{}\n\n\
+             To reset the machines instead, which erases their data, first apply \
+             `wipe_on_destroy = true`.",
+            adopt_block(
+                prior.config_contract.display(),
+                prior.ownership_id.display()
+            )
         )));
         return Erasures::default();
     }

@@ -2,8 +2,10 @@
 
 use std::borrow::Cow;
 
+use clouds::ProviderType;
 use tf_provider::{Diagnostic, Diagnostics, PlanContext, path};
 
+use super::context::Context;
 use crate::cluster::access::keyring::Keyring;
 use crate::cluster::access::secret_sources::{self, Secrets, SecretsLocation};
 use crate::cluster::access::secrets;
@@ -14,23 +16,37 @@ use crate::cluster::state::private::ClusterPrivate;
 use crate::provider_data::ProviderData;
 use crate::{diagnostics, ownership};
 
-/// Checks `secrets_wo`, and the attributes that would put secrets into the state.
+/// Checks the content of `secrets_wo`.
 pub(super) fn validate(config: &ClusterModel, diagnostics: &mut Diagnostics) {
     diagnostics.extend(secrets::of_user(config).err());
-    let is_in_state = !config.secrets_in_state.is_unknown() && !config.uses_secret_store();
-    if config.secrets_wo.is_known() && is_in_state {
-        diagnostics.push(
+}
+
+/// Keeps the secrets of a new cluster out of the state, unless its cloud has no other place.
+pub(super) fn plan_location(cloud: ProviderType, config: &ClusterModel, plan: &mut ClusterModel) {
+    if config.secrets_in_state.is_null() {
+        let secret_store = cloud.descriptor().capabilities.cluster_secrets;
+        plan.secrets_in_state = (!secret_store.is_supported()).into();
+    }
+}
+
+/// Refuses the attributes that contradict the planned `secrets_in_state`.
+pub(super) fn check_location(context: Context<'_>, errors: &mut Diagnostics) {
+    let Context { config, plan, .. } = context;
+    if config.secrets_wo.is_known() && plan.secrets_in_state.known() == Some(&true) {
+        errors.push(
             Diagnostic::error("The state would have the secrets in `secrets_wo`")
                 .detail("Set `secrets_in_state = false`.")
                 .at(path!("secrets_wo")),
         );
     }
-    if config.uses_secret_store() && config.credentials_in_state.known() == Some(&true) {
-        diagnostics.push(
-            Diagnostic::error("`credentials_in_state` conflicts with `secrets_in_state = false`")
+    if plan.uses_secret_store() && config.credentials_in_state.known() == Some(&true) {
+        errors.push(
+            Diagnostic::error("`credentials_in_state` requires `secrets_in_state = true`")
                 .detail(
                     "The state would have admin credentials. Remove `credentials_in_state`, and \
-                     use the ephemeral resources `inferadb_kubeconfig` and `inferadb_talosconfig`.",
+                     use the ephemeral resources `inferadb_kubeconfig` and `inferadb_talosconfig`. \
+                     To store the credentials and the CA keys in the state, set \
+                     `secrets_in_state = true`.",
                 )
                 .at(path!("credentials_in_state")),
         );

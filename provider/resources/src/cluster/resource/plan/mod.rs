@@ -20,6 +20,7 @@ mod disk_encryption;
 mod disk_key;
 pub(super) mod erasures;
 mod etcd_snapshots;
+mod exposure;
 mod extensions;
 mod firewall;
 mod groups;
@@ -106,6 +107,7 @@ pub(super) async fn create(
         let cloud_region = &region_id.cloud_region;
         plan.provider_type = cloud_region.provider_type.as_str().into();
         plan.provider_region = cloud_region.provider_region.as_str().into();
+        keys::plan_location(cloud_region.provider_type, config, plan);
         integration::plan_new(region_id, config, plan, &mut errors);
         is_private = plan_public_endpoint(cx, region_id, config, plan, &mut errors).await?;
         check_environment(&cx.provider_data, region_id)?;
@@ -235,6 +237,7 @@ pub(super) async fn update(
         secrets,
     };
     Box::pin(checks::run(context, errors)).await?;
+    exposure::warn(context, private.is_some_and(|private| !private.is_assumed)).await;
     warn_about_groups(cx, prior, plan);
     Box::pin(unstored_patches::plan_update(
         cx,

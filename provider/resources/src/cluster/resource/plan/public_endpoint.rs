@@ -46,33 +46,7 @@ pub(super) async fn plan_public_endpoint(
                 )
                 .at(path!("public_endpoint")),
         ),
-        (Some(true), true) => {
-            if !has_public_subnets {
-                errors.push(no_public_subnets());
-            }
-            for (cidrs, attribute) in [
-                (
-                    &config.kubernetes_api_allowed_cidrs,
-                    path!("kubernetes_api_allowed_cidrs"),
-                ),
-                (
-                    &config.talos_api_allowed_cidrs,
-                    path!("talos_api_allowed_cidrs"),
-                ),
-            ] {
-                if cidrs.is_null() {
-                    errors.push(
-                        Diagnostic::error(format!("`{attribute}` is missing"))
-                            .detail(
-                                "A public endpoint in a private region must be limited to CIDR \
-                                 blocks. List the blocks that Terraform and your users connect \
-                                 from.",
-                            )
-                            .at(attribute),
-                    );
-                }
-            }
-        }
+        (Some(true), true) if !has_public_subnets => errors.push(no_public_subnets()),
         _ => {}
     }
     Ok(is_private)

@@ -1,0 +1,158 @@
+//! A cluster without optional settings leaks no key, and opens no API that the user has not listed.
+
+use std::fs;
+
+use acceptance_macros::acceptance;
+use serde_json::Value as Json;
+use terraform_driver::{Kind, Workspace};
+
+use super::secret_store::{KEY, Planner, STORE, write};
+use crate::harness::assertions::cluster;
+use crate::harness::cloud::Cloud;
+use crate::harness::configuration::Configuration;
+use crate::harness::leaks::{self, PRIVATE_KEY};
+use crate::harness::world::World;
+
+const LISTS: &str = r#"kubernetes_api_allowed_cidrs = ["127.0.0.0/8"]
+talos_api_allowed_cidrs = ["127.0.0.0/8"]"#;
+const LESS_PROTECTED: &str = "less protected than a new one";
+
+const VIEW_AWS: &str = "
+print(boto3.client('ec2').describe_instances())
+for bucket in boto3.resource('s3').buckets.all():
+    for object in bucket.objects.all():
+        print(object.get()['Body'].read())";
+
+/// Returns the README's cluster, with these attributes in place of its allow lists.
+fn first_cluster(world: &World, attributes: &str) -> Configuration {
+    let configuration = world.two_nodes(&format!("ingress = true\n{attributes}"));
+    configuration.with_cluster(|cluster| cluster.has_defaults = true)
+}
+
+/// Returns the instances as the cloud lists them, and the content of all buckets.
+async fn view(world: &World) -> Vec<u8> {
+    match world.cloud() {
+        Cloud::Aws => world.run_boto3(VIEW_AWS).await.into_bytes(),
+        Cloud::Gcp => {
+            let mut documents = world.gcp().documents();
+            // No role for viewing can read a version of a secret.
+            documents.retain(|key, _| !key.starts_with("secrets/"));
+            serde_json::to_vec(&documents).unwrap()
+        }
+        Cloud::DigitalOcean | Cloud::Docker => {
+            let cloud = world.digitalocean();
+            let droplets = cloud.call("GET", "/v2/droplets", &Json::Null).unwrap();
+            let mut parts = vec![droplets.to_string().into_bytes()];
+            for bucket in world.inventory().await.of("bucket") {
+                let objects = cloud.objects(&bucket.name).unwrap();
+                parts.extend(objects.values().map(|content| content.to_vec()));
+            }
+            parts.join(&b'\n')
+        }
+    }
+}
+
+#[acceptance(every_cloud, needs = "unzip")]
+async fn the_first_cluster_leaks_no_key(kind: Kind) {
+    let world = World::start().await;
+    let mut workspace = world.workspace(kind, &first_cluster(&world, ""));
+    let refused = workspace.plan().await.unwrap().fails();
+    refused
+        .says(&["kubernetes_api_allowed_cidrs = ["])
+        .says(&["talos_api_allowed_cidrs = ["]);
+    let credentials = format!("{LISTS}\ncredentials_in_state = true");
+    write(&workspace, &first_cluster(&world, &credentials));
+    let refused = workspace.plan().await.unwrap().fails();
+    refused.says(&["`secrets_in_state = true`"]);
+
+    write(&workspace, &first_cluster(&world, LISTS));
+    let log = workspace.path().join("terraform.log");
+    workspace.set("TF_LOG_PROVIDER", "trace");
+    workspace.set("TF_LOG_PATH", log.to_str().unwrap());
+    workspace.plan().await.unwrap().has_changes();
+    let applied = workspace.apply_plan().await.unwrap().succeeds();
+    let planned = workspace.plan().await.unwrap().is_empty_plan();
+    assert_eq!(planned.warnings(), []);
+
+    leaks::assert_files_are_free_of(&workspace, &[PRIVATE_KEY]);
+    leaks::assert_free_of("the output", applied.stdout.as_bytes(), &[PRIVATE_KEY]);
+    let viewed = view(&world).await;
+    assert!(leaks::find(&viewed, &["control-plane"]).is_some());
+    leaks::assert_free_of("the cloud", &viewed, &[PRIVATE_KEY]);
+
+    write(&workspace, &first_cluster(&world, ""));
+    let refused = workspace.plan().await.unwrap().fails();
+    refused.says(&["`talos_api_allowed_cidrs` is missing"]);
+}
+
+/// Creates a cluster as the first release did without any setting: with the secrets in the state,
+/// and as plain text in the bucket. Leaves the workspace without a key.
+pub(super) async fn cluster_without_a_key(world: &World, kind: Kind) -> Workspace {
+    let mut workspace = world.workspace(kind, &world.two_nodes(""));
+    workspace.apply().await.unwrap().succeeds();
+    workspace.unset(KEY);
+    let nodes = cluster(&workspace).await["nodes"].take();
+    let (cloud, inventory) = (world.digitalocean(), world.inventory().await);
+    let bucket = &inventory.of("bucket")[0].name;
+    for (key, content) in cloud.objects(bucket).unwrap() {
+        if key.starts_with("user-data/") && !content.is_empty() {
+            let node = &nodes[key.split('/').nth(2).unwrap()];
+            let config = cloud.nodes().config(node["instance_id"].as_str().unwrap());
+            let plain = config.unwrap().into();
+            cloud.put_object(bucket, &key, plain).unwrap();
+        }
+    }
+    workspace
+}
+
+#[acceptance(digitalocean)]
+async fn an_existing_cluster_keeps_its_values_and_learns_how_to_move(kind: Kind) {
+    let world = World::start().await;
+    let mut workspace = cluster_without_a_key(&world, kind).await;
+    let with = |attributes: &str, workers| {
+        world.two_nodes(attributes).with_cluster(|cluster| {
+            cluster.has_defaults = true;
+            cluster.workers = workers;
+        })
+    };
+    write(&workspace, &with("", 1));
+    let planned = workspace.plan().await.unwrap().is_empty_plan();
+    assert_eq!(planned.warnings().len(), 1);
+    planned.warns(&[LESS_PROTECTED, "`talos_api_allowed_cidrs`", STORE, KEY]);
+    write(&workspace, &with("", 2));
+    workspace.apply().await.unwrap().succeeds();
+
+    Planner(None).end(&world, &mut workspace);
+    write(&workspace, &with(&format!("{LISTS}\n{STORE}"), 2));
+    let applied = workspace.apply().await.unwrap().succeeds();
+    assert!(!applied.stdout.contains(LESS_PROTECTED));
+    let state = fs::read(workspace.path().join("terraform.tfstate")).unwrap();
+    leaks::assert_free_of("the state", &state, &[PRIVATE_KEY]);
+    leaks::assert_free_of("the cloud", &view(&world).await, &[PRIVATE_KEY]);
+    let nodes = cluster(&workspace).await["nodes"].take();
+    let mut nodes = nodes.as_object().unwrap().values();
+    assert!(nodes.all(|node| node["reboots"] == 0));
+    assert_eq!(world.created_instances(), 3);
+}
+
+#[acceptance(digitalocean)]
+async fn no_run_without_the_key_writes_plain_text(kind: Kind) {
+    let world = World::start().await;
+    let with = |workers| {
+        world
+            .two_nodes("")
+            .with_cluster(|cluster| cluster.workers = workers)
+    };
+    let mut workspace = world.workspace(kind, &with(0));
+    let planner = Planner::begin(&world, &mut workspace);
+    let refused = workspace.plan().await.unwrap().fails();
+    refused.says(&["needs an encryption key", KEY, "openssl rand"]);
+    planner.end(&world, &mut workspace);
+    workspace.apply().await.unwrap().succeeds();
+
+    // The state has the secrets, so this run could create the node.
+    workspace.unset(KEY);
+    write(&workspace, &with(1));
+    workspace.apply().await.unwrap().fails().says(&[KEY]);
+    assert_eq!(world.created_instances(), 1);
+}
