@@ -176,6 +176,20 @@ impl DnsEntry {
                 _ => {}
             }
         }
+        // The regions of a record share one health check. If each could change it, the last apply
+        // would decide when the other regions count as down.
+        let shared = record.and_then(record_set::check_name);
+        if new.role == Some(Failover::Secondary)
+            && !others.is_empty()
+            && shared != self.health_check
+        {
+            return Err(Error::NotOwned {
+                object: format!("The health check of {}", self.object()),
+                message: "use the same `health_check` in all its regions. To change it, first \
+                          apply the region with `failover = \"PRIMARY\"`"
+                    .to_owned(),
+            });
+        }
         let is_intact = |record: &Value| {
             record_set::drift(record).is_empty()
                 && (self.health_check.is_none()

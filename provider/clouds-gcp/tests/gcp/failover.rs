@@ -183,7 +183,7 @@ async fn reports_and_reverts_changes_of_the_policy_and_its_check() {
 
 #[tokio::test]
 #[ignore = "needs gcp"]
-async fn the_last_region_deletes_a_health_check_that_another_has_chosen() {
+async fn the_primary_chooses_the_health_check_and_the_last_region_deletes_it() {
     let sandbox = start().await;
     let [east, west] = pair(&sandbox);
     east.apply(Some(Primary)).await.unwrap();
@@ -193,10 +193,13 @@ async fn the_last_region_deletes_a_health_check_that_another_has_chosen() {
         path: "/healthz/shop".to_owned(),
         ..check()
     };
-    let state = west.apply_with(Some(Secondary), &other).await.unwrap();
+    let refused = west.apply_with(Some(Secondary), &other).await.unwrap_err();
+    assert!(refused.to_string().contains("PRIMARY"), "{refused}");
+    assert_eq!(counts(&sandbox), before);
+    let state = east.apply_with(Some(Primary), &other).await.unwrap();
     assert_eq!(state.dns[0].health_check, Some(other));
     assert_eq!(counts(&sandbox), before);
-    west.run.destroy().await.unwrap();
     east.run.destroy().await.unwrap();
+    west.run.destroy().await.unwrap();
     destroy(&sandbox).await;
 }
