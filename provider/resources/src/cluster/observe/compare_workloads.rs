@@ -119,7 +119,7 @@ pub(super) fn workloads(
         workloads.volumes.extend(affinity.map(|affinity| Volume {
             claim: claim.clone(),
             affinity,
-            is_loss_accepted: spec.accepted_volume_loss.contains(claim),
+            is_loss_accepted: spec.accepted_volume_loss(prior).contains(claim),
         }));
     }
     Ok(workloads)

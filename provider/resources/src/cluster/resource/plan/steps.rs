@@ -5,7 +5,7 @@ use talos::config::Edit;
 use tf_provider::{Diagnostic, Diagnostics, PlanContext, Value};
 
 use super::config_changes::ConfigChanges;
-use super::config_effects::{check_firewalls, check_import, warn_about_effects};
+use super::config_effects::{check_firewalls, check_host_names, check_import, warn_about_effects};
 use super::disk_encryption::check_volumes;
 use super::limit::{Allowed, hold_back};
 use super::nodes::PlannedNodes;
@@ -91,6 +91,7 @@ pub(super) async fn plan_steps(
     let observed = &comparison.observation()?;
     let changes = &ConfigChanges::of(comparison, observed, prior)?;
     check_volumes(changes, prior, plan)?;
+    check_host_names(changes, facts, observed)?;
     if private.is_some_and(|private| private.is_imported) {
         check_import(spec, changes)?;
     }
