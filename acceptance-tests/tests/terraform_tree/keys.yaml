@@ -21,6 +21,7 @@ cases:
 
   aws:
     accept_config_loss: [[machine.env.A], inferadb_cluster/accept_config_loss]
+    accept_image_loss: [["extension:gvisor"], inferadb_cluster/accept_image_loss]
     accept_volume_loss: [[cache/*], inferadb_cluster/accept_volume_loss]
     admin_cidrs: [[203.0.113.0/24], inferadb_cluster/talos_api_allowed_cidrs]
     backup.abort_incomplete_days: [3, inferadb_fdb_backup/abort_incomplete_days]

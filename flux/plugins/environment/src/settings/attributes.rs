@@ -36,6 +36,7 @@ pub(crate) fn shared() -> Vec<Key> {
             .with(&json!({ "items": { "properties": rule } })),
         cluster("max_disruption", Free).with(&json!({ "enum": ["none", "reboot", "replace"] })),
         cluster("accept_config_loss", Free),
+        cluster("accept_image_loss", Free).only(&[Scope::Cloud]),
         cluster("accept_volume_loss", Free),
         cluster("unchecked_disruption_budgets", Free),
         cluster("health_check", Free),
