@@ -299,6 +299,46 @@ async fn accepts_the_id_of_a_schematic(kind: Kind) {
 }
 
 #[acceptance]
+async fn no_change_drops_a_part_of_an_image_unnamed(kind: Kind) {
+    const LOSSES: [&str; 2] = ["extension:iscsi-tools", "kernel_argument:lockdown"];
+    const GVISOR: &str = "extensions = [\"siderolabs/gvisor\"]";
+    let world = World::start().await;
+    let schematic = "customization: {extraKernelArgs: [lockdown=confidentiality], \
+                     systemExtensions: {officialExtensions: [siderolabs/iscsi-tools]}}";
+    let schematics = world.nodes().unwrap().schematics();
+    let (id, _) = schematics.create(schematic.as_bytes()).unwrap();
+    let own = format!("schematic_id = \"{id}\"");
+    let own = own.as_str();
+    let workspace = world.workspace(kind, &world.region());
+    let configure = |cluster: &str, pool: &str| {
+        let pool = format!(
+            "worker_pool {{\nname = \"a\"\ncount = 1\nmachine_type = \"small\"\n{pool}\n}}"
+        );
+        let configuration = small(&world, 0, &[]);
+        let configuration =
+            configuration.with_cluster(|it| it.extra = format!("{cluster}\n{pool}"));
+        workspace.write("main.tf", &configuration.hcl()).unwrap();
+        &workspace
+    };
+    configure(own, "").apply().await.unwrap().succeeds();
+    for (cluster, pool) in [(own, GVISOR), (GVISOR, ""), ("", own)] {
+        let planned = configure(cluster, pool).plan().await.unwrap();
+        planned.fails().says(&LOSSES);
+    }
+
+    let accepting = &format!("{own}\naccept_image_loss = {LOSSES:?}");
+    let applied = configure(accepting, GVISOR).apply().await.unwrap();
+    applied.succeeds().warns(&["Pool `a` loses", LOSSES[1]]);
+    // The plan shows that the extension leaves `extensions`.
+    let planned = configure(own, "").plan().await.unwrap();
+    planned.has_changes().warns(&["extension:gvisor"]);
+    // The entries were for the pool.
+    let leftover = &format!("accept_image_loss = {LOSSES:?}");
+    let planned = configure(leftover, GVISOR).plan().await.unwrap();
+    planned.fails().says(&["The control plane would lose"]);
+}
+
+#[acceptance]
 async fn plans_refuse_invalid_extensions(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &small(&world, 0, &["siderolabs/iscsi-tool"]));

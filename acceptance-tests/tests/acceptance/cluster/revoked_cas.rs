@@ -1,6 +1,8 @@
 //! Revoked CAs stay revoked, or the plan says that they are back.
 
 use acceptance_macros::acceptance;
+use sandbox::ledger::Matcher;
+use talos::secrets::SecretsBundle;
 use terraform_driver::Kind;
 
 use super::snapshot_bucket::{BUCKET, create_bucket, objects};
@@ -9,7 +11,7 @@ use crate::harness::running::Running;
 use crate::harness::world::World;
 
 #[acceptance(slow)]
-async fn plans_say_when_a_reset_or_a_restore_brings_them_back(kind: Kind) {
+async fn a_reset_or_a_restore_does_not_bring_them_back(kind: Kind) {
     let world = World::start().await;
     create_bucket(&world).await;
     let cluster = Running::create_in(world, kind, |it| {
@@ -17,6 +19,8 @@ async fn plans_say_when_a_reset_or_a_restore_brings_them_back(kind: Kind) {
         it.extra = format!("etcd_snapshots {{\nbucket = \"{BUCKET}\"\n}}\n");
     })
     .await;
+    let nodes = cluster.world.nodes().unwrap();
+    let first_config = nodes.config(cluster.instance("control-plane-0")).unwrap();
     let old_folder = objects(&cluster.world).await.1[0].replace("secrets.yaml", "");
     cluster
         .configure(|it| it.extra += "ca_generation = 1")
@@ -28,7 +32,6 @@ async fn plans_say_when_a_reset_or_a_restore_brings_them_back(kind: Kind) {
     let id = state["nodes"]["control-plane-0"]["instance_id"]
         .as_str()
         .unwrap();
-    let nodes = cluster.world.nodes().unwrap();
     let rotated = nodes.config(id).unwrap();
     let user_data = nodes
         .configs()
@@ -59,14 +62,25 @@ async fn plans_say_when_a_reset_or_a_restore_brings_them_back(kind: Kind) {
         ];
         cluster.workspace.run(&arguments).await.unwrap().succeeds()
     };
-    assert!(!plan_restore(new[0]).await.report().contains("revoked"));
-    plan_restore(old[0])
-        .await
-        .warns(&["brings revoked CAs back", "generation 0"]);
-    cluster.workspace.apply_plan().await.unwrap().succeeds();
-    cluster
-        .plan()
-        .await
-        .has_changes()
-        .warns(&["Add the new CAs"]);
+    assert!(!plan_restore(new[0]).await.report().contains("new CAs"));
+    plan_restore(old[0]).await.warns(&["gets new CAs"]);
+    cluster.workspace.destroy().await.unwrap().succeeds();
+    let world = &cluster.world;
+    world
+        .kill_provider_at(&cluster.workspace, Matcher::talos("Bootstrap"))
+        .await;
+    let created = world.created_instances();
+    cluster.apply().await.succeeds();
+    assert_eq!(world.created_instances(), created, "the restore resumes");
+    cluster.plan().await.is_empty_plan();
+
+    let state = assertions::cluster(&cluster.workspace).await;
+    let id = state["nodes"]["control-plane-0"]["instance_id"].as_str();
+    let [revoked, restored] = [first_config, nodes.config(id.unwrap()).unwrap()]
+        .map(|config| SecretsBundle::from_machine_config(config.as_bytes()).unwrap());
+    assert_ne!(restored.kubernetes_ca(), revoked.kubernetes_ca());
+    assert_eq!(
+        restored.service_account_keys().unwrap(),
+        revoked.service_account_keys().unwrap()
+    );
 }

@@ -64,6 +64,12 @@ async fn a_pool_changes_between_its_own_installer_and_the_stock_one(kind: Kind) 
     let mut lab = Lab::start(kind).await;
     lab.list(1, 1).await;
     lab.nodes().schematics().publish_installer(INSTALLER);
+    // The machine had Secure Boot when it was added, and no longer has it.
+    let path = lab.inventory().join("clusters/test/lab/demo.json");
+    let tags = std::fs::read_to_string(&path).unwrap();
+    let outdated = tags.replace("-installer\"", "-installer-secureboot\"");
+    assert_ne!(outdated, tags);
+    std::fs::write(path, outdated).unwrap();
     let stock = lab.cluster.pool.clone();
     let own = format!("{stock}\ninstaller = \"{INSTALLER}:{{version}}\"");
     let entry = format!("installer:{INSTALLER}:{{version}}");
@@ -78,4 +84,7 @@ async fn a_pool_changes_between_its_own_installer_and_the_stock_one(kind: Kind) 
         assert_eq!(lab.nodes().schematic("m2").is_some(), *pool == stock);
         assert_eq!(lab.nodes().boots("m2"), boots);
     }
+    // The entry is left over from the first change to the stock image.
+    lab.cluster.pool = stock;
+    lab.plan().await.fails().says(&[&entry]);
 }

@@ -180,8 +180,9 @@ async fn neither_repairs_nor_forgets_a_machine_that_does_not_respond(kind: Kind)
     assert_eq!(lab.node_names().await.len(), 2);
 
     // It still has Talos, so it only needs a config.
-    lab.cluster.metal = String::new();
     lab.cluster.workers.push(lab.block(1, 3));
+    lab.plan().await.fails().says(&["is already given up"]);
+    lab.cluster.metal = String::new();
     lab.apply().await.succeeds();
     assert_eq!(lab.nodes().take_erasures(), NOTHING);
     lab.workspace

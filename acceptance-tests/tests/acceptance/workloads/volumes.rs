@@ -8,14 +8,28 @@ use sandbox::ledger::{Fault, Injection, Matcher};
 use serde_json::json;
 use terraform_driver::Kind;
 
+use crate::harness::configuration::Cluster;
 use crate::harness::kubernetes;
 use crate::harness::running::Running;
+
+const OTHER_HOST_NAME: &str = r#"config_patches = [yamlencode({
+  apiVersion = "v1alpha1", kind = "HostnameConfig", auto = "off", hostname = "other"
+})]"#;
 
 const REFUSED: &[&str] = &[
     "would lose their last node",
     "`default/data`",
     "`accept_volume_loss`",
 ];
+
+/// Turns the volume `pv` into a local one of this Kubernetes node.
+async fn bind_volume(cluster: &Running, node: &str) {
+    let hostname = json!({ "key": "kubernetes.io/hostname", "operator": "In", "values": [node] });
+    let affinity =
+        json!({ "required": { "nodeSelectorTerms": [{ "matchExpressions": [hostname] }] } });
+    let local = json!({ "spec": { "local": { "path": "/var/data" }, "nodeAffinity": affinity } });
+    kubernetes::patch(&cluster.workspace, "/api/v1/persistentvolumes/pv", &local).await;
+}
 
 #[acceptance]
 async fn local_volumes_go_only_if_their_loss_is_accepted(kind: Kind) {
@@ -28,12 +42,7 @@ async fn local_volumes_go_only_if_their_loss_is_accepted(kind: Kind) {
     cluster.on(cluster.instance("general-1"), |kubernetes, _| {
         kubernetes.add_volume("pv", "data", "nyc1");
     });
-    let node = cluster.kubernetes_name("general-1");
-    let hostname = json!({ "key": "kubernetes.io/hostname", "operator": "In", "values": [node] });
-    let affinity =
-        json!({ "required": { "nodeSelectorTerms": [{ "matchExpressions": [hostname] }] } });
-    let local = json!({ "spec": { "local": { "path": "/var/data" }, "nodeAffinity": affinity } });
-    kubernetes::patch(&cluster.workspace, "/api/v1/persistentvolumes/pv", &local).await;
+    bind_volume(&cluster, &cluster.kubernetes_name("general-1")).await;
 
     let machines = cluster.world.inventory().await.machines();
     cluster
@@ -70,6 +79,22 @@ async fn local_volumes_go_only_if_their_loss_is_accepted(kind: Kind) {
             .machines()
             .contains(cluster.instance("general-1"))
     );
+
+    // The entry is still in the configuration when a claim of that name has data again.
+    bind_volume(&cluster, &cluster.kubernetes_name("control-plane-0")).await;
+    let with_entry = |change: fn(&mut Cluster)| {
+        cluster.configure(|it| {
+            it.worker_type = "medium".into();
+            it.extra = "accept_volume_loss = [\"default/data\"]".into();
+            change(it);
+        })
+    };
+    let replaced = with_entry(|it| it.control_plane_type = "large".into());
+    let refused = replaced.plan().await.fails().says(REFUSED);
+    refused.warns(&["no longer count", "default/data"]);
+    let renamed = with_entry(|it| it.control_plane_extra = OTHER_HOST_NAME.into());
+    let refused = renamed.plan().await.fails();
+    refused.says(&["another host name", "`default/data`"]);
 }
 
 #[acceptance(slow)]

@@ -12,8 +12,9 @@ use crate::machine::describe_disk;
 
 /// Tag with [`InventoryEntry::uuid`].
 pub(crate) const UUID_TAG: &str = "inferadb.com/uuid";
-/// Tag with the name of the machine's installer in the Image Factory.
-pub(crate) const INSTALLER_TAG: &str = "inferadb.com/installer";
+/// Tag with the name of the installer that the machine needed when it was added. Earlier releases
+/// upgrade with it. This one asks the machine.
+const INSTALLER_TAG: &str = "inferadb.com/installer";
 /// Tag with the disk that has Talos, for the plan of a reset.
 pub(crate) const SYSTEM_DISK_TAG: &str = "inferadb.com/system-disk";
 /// Tag with [`InventoryEntry::stage`]. Without it a machine is known, which allows the least.

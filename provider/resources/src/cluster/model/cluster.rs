@@ -171,9 +171,14 @@ pub(crate) struct ClusterModel {
     /// plan lists them. For all other settings, such a plan fails.
     #[attr(optional)]
     pub(crate) accept_config_loss: Value<Set<String>>,
+    /// Parts of their image that the nodes may lose, as the plan lists them, such as
+    /// `kernel_argument:lockdown`. An extension that you remove from `extensions` needs no entry. An
+    /// entry counts only in the apply that adds it. On `metal`, set it in the block `machine`.
+    #[attr(optional)]
+    pub(crate) accept_image_loss: Value<Set<String>>,
     /// PersistentVolumeClaims that an update may leave without a node for their pods, as
     /// `NAMESPACE/NAME` or `NAMESPACE/*`. The data of a local volume is deleted with its node. For
-    /// all other claims, such a plan fails.
+    /// all other claims, such a plan fails. An entry counts only in the apply that adds it.
     #[attr(optional, validate = validators::object_names)]
     pub(crate) accept_volume_loss: Value<Set<String>>,
     /// PodDisruptionBudgets that an apply does not wait for before it deletes nodes or takes a step

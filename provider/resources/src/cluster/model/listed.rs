@@ -97,11 +97,13 @@ pub(crate) struct MachineBlock {
     #[attr(optional, validate = validators::installer)]
     pub(crate) installer: Value<String>,
     /// Parts of the running image that the machine's next image may be without, as the plan lists
-    /// them, such as `extension:iscsi-tools`. For all other parts, such a plan fails.
+    /// them, such as `extension:iscsi-tools`. For all other parts, such a plan fails. An entry
+    /// counts only in the apply that adds it.
     #[attr(optional)]
     pub(crate) accept_image_loss: Value<Set<String>>,
     /// Disks with data that the volumes in the machine's patches may overwrite, by serial number or
-    /// WWID. Use the device only for a disk that has neither. It must be known in the plan.
+    /// WWID. Use the device only for a disk that has neither. It must be known in the plan. An entry
+    /// counts only in the apply that adds it.
     #[attr(optional)]
     pub(crate) accept_disk_loss: Value<Set<String>>,
     /// Talos machine config patches for this machine, applied after those of its pool.

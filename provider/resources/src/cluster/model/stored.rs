@@ -42,6 +42,7 @@ impl ClusterModel {
             drain_timeout: plan.drain_timeout.clone(),
             health_check: plan.health_check.clone(),
             accept_config_loss: plan.accept_config_loss.clone(),
+            accept_image_loss: plan.accept_image_loss.clone(),
             accept_volume_loss: plan.accept_volume_loss.clone(),
             unchecked_disruption_budgets: plan.unchecked_disruption_budgets.clone(),
             timeouts: plan.timeouts.clone(),

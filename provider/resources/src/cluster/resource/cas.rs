@@ -11,7 +11,7 @@ use crate::provider_data::ProviderData;
 const NOTICE: Duration = Duration::days(365);
 
 pub(super) fn refresh(cx: &ReadContext<ProviderData>, keyring: &Keyring, state: &mut ClusterModel) {
-    // A restore can have brought older CAs back.
+    // A restore with an earlier release can have brought older CAs back.
     if let Some(generation) = state.ca_generation.known_mut() {
         *generation = (*generation).min(keyring.generation.into());
     }

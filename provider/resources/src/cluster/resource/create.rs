@@ -129,10 +129,7 @@ pub(super) async fn create(
     let cluster = listed::set_endpoints(cloud, &plan, cluster, &recorder)
         .await
         .map_err(failed)?;
-    let keyring = Keyring::new(
-        bundle.clone(),
-        restore::ca_generation(restore.as_ref(), planned.ca_generation),
-    );
+    let keyring = Keyring::new(bundle.clone(), planned.ca_generation);
     secrets::check_those_of_user(&plan, &keyring)?;
     recorder.set_keyring(&keyring);
     if plan.fills_secret_store() || anchor.as_ref().is_some_and(secret_store::is_used) {

@@ -1,7 +1,8 @@
 //! New clusters from a snapshot of etcd.
 //!
-//! The cluster gets the secrets of the old one. etcd is bootstrapped from the snapshot, unless a
-//! control-plane node already has etcd data: then an interrupted apply has done it.
+//! The cluster gets the secrets of the old one, except for CAs that were revoked since. etcd is
+//! bootstrapped from the snapshot, unless a control-plane node already has etcd data: then an
+//! interrupted apply has done it.
 
 use clouds::{Bucket, Machine};
 use talos::secrets::{ClusterDetails, SecretsBundle};
@@ -25,6 +26,8 @@ pub(crate) struct Restore {
     secrets: SecretsBundle,
     /// What is known about the old cluster.
     cluster: ClusterDetails,
+    /// Whether a rotation may have revoked the Talos and Kubernetes CAs of `secrets`.
+    has_revoked_cas: bool,
 }
 
 impl Restore {
@@ -100,7 +103,9 @@ impl Restore {
                 ))
                 .at(path!("restore_from", "secrets_key"))
         })?;
+        let stored = i64::from(cluster.ca_generation.unwrap_or(0));
         Ok(Some(Self {
+            has_revoked_cas: plan.ca_generation.known() > Some(&stored),
             bucket,
             key: key.to_owned(),
             secrets,
@@ -129,29 +134,27 @@ pub(crate) fn config_contract(restore: Option<&Restore>, plan: &ClusterModel) ->
     contract.or_else(|| plan.canonical_talos_version()).into()
 }
 
-/// Returns the generation of a new cluster's CAs. If a restore brings older ones back, the next
-/// plan rotates them again.
-pub(crate) fn ca_generation(restore: Option<&Restore>, planned: u32) -> u32 {
-    let stored = restore.and_then(|restore| restore.cluster.ca_generation);
-    stored.map_or(planned, |stored| stored.min(planned))
+/// Returns a warning if the snapshot can be from before a rotation of the CAs.
+pub(crate) fn new_cas_warning(restore: &Restore) -> Option<Diagnostic> {
+    restore.has_revoked_cas.then(|| {
+        Diagnostic::warning("The restored cluster gets new CAs")
+            .detail(
+                "The snapshot's secrets do not have the planned `ca_generation`, so their Talos and \
+                 Kubernetes CAs count as revoked. Get new credentials after the restore.",
+            )
+            .at(path!("restore_from", "key"))
+    })
 }
 
-/// Returns a warning if the snapshot can be from before a rotation of the CAs.
-pub(crate) fn revoked_cas_warning(restore: &Restore, plan: &ClusterModel) -> Option<Diagnostic> {
-    let planned = *plan.ca_generation.known()?;
-    let warning = match restore.cluster.ca_generation {
-        Some(stored) if i64::from(stored) < planned => Diagnostic::warning("The restore brings revoked CAs back").detail(format!(
-            "The snapshot has the CAs of generation {stored}, but `ca_generation` is {planned}. \
-             Credentials from before the rotation will work again. Choose a newer snapshot, or \
-             apply again after the restore, which rotates the CAs."
-        )),
-        None if planned > 0 => Diagnostic::warning("The restore may bring revoked CAs back").detail(
-            "The secrets of the snapshot do not say which generation they have. If they are from \
-             before a rotation, increase `ca_generation` after the restore.",
-        ),
-        _ => return None,
-    };
-    Some(warning.at(path!("restore_from", "key")))
+impl Restore {
+    /// Returns whether an interrupted restore of this snapshot can have chosen these secrets.
+    fn has_led_to(&self, secrets: &SecretsBundle) -> bool {
+        let are_same = secrets.fingerprint() == self.secrets.fingerprint();
+        if !self.has_revoked_cas {
+            return are_same;
+        }
+        !are_same && secrets.service_account_keys().ok() == self.secrets.service_account_keys().ok()
+    }
 }
 
 /// Returns the secrets for the cluster, or `None` if it needs new ones. `existing` are those of the
@@ -164,10 +167,14 @@ pub(crate) fn choose_secrets(
     let Some(restore) = restore else {
         return Ok(existing);
     };
+    if existing
+        .as_ref()
+        .is_some_and(|secrets| restore.has_led_to(secrets))
+    {
+        return Ok(existing);
+    }
     // Machines with other secrets are replaced, but not if they can have etcd data.
-    let is_other =
-        existing.is_some_and(|existing| existing.fingerprint() != restore.secrets.fingerprint());
-    if is_other
+    if existing.is_some()
         && machines
             .iter()
             .any(|machine| machine.tags.contains_key(BOOTSTRAP_TAG))
@@ -183,7 +190,15 @@ pub(crate) fn choose_secrets(
                 .at(path!("restore_from")),
         );
     }
-    Ok(Some(restore.secrets.clone()))
+    if !restore.has_revoked_cas {
+        return Ok(Some(restore.secrets.clone()));
+    }
+    // Otherwise, a credential that the rotation has revoked would work again. Every node is new, and
+    // nothing in etcd is encrypted or signed with these two CAs that the nodes would still need.
+    restore.secrets.with_new_cas().map(Some).map_err(|error| {
+        Diagnostic::error("Cannot generate new CAs")
+            .detail(format!("{error}. No node was created."))
+    })
 }
 
 /// Returns an error for each attribute that does not fit the snapshot, as far as something is known

@@ -44,7 +44,8 @@ pub(crate) struct Spec {
     /// What each listed machine boots, by the name of its node.
     machine_installations: BTreeMap<String, Installation>,
     pub(crate) accepted_config_loss: BTreeSet<String>,
-    pub(crate) accepted_volume_loss: ObjectNames,
+    pub(super) accepted_image_loss: BTreeSet<String>,
+    pub(super) accepted_volume_loss: BTreeSet<String>,
     pub(crate) unchecked_budgets: ObjectNames,
     /// The listed machines that may leave without a reset.
     pub(crate) given_up_nodes: BTreeSet<String>,
@@ -69,7 +70,7 @@ pub(crate) struct Rollout {
 
 /// Kubernetes objects, as `NAMESPACE/NAME` or `NAMESPACE/*`.
 #[derive(Clone, Default)]
-pub(crate) struct ObjectNames(BTreeSet<String>);
+pub(crate) struct ObjectNames(pub(super) BTreeSet<String>);
 
 impl ObjectNames {
     pub(crate) fn contains(&self, name: &str) -> bool {
@@ -130,7 +131,8 @@ impl Spec {
                 .collect::<Option<_>>()?,
             after_reset: model.after_reset(),
             accepted_config_loss: string_set(&model.accept_config_loss)?,
-            accepted_volume_loss: ObjectNames(string_set(&model.accept_volume_loss)?),
+            accepted_image_loss: string_set(&model.accept_image_loss)?,
+            accepted_volume_loss: string_set(&model.accept_volume_loss)?,
             unchecked_budgets: ObjectNames(string_set(&model.unchecked_disruption_budgets)?),
             given_up_nodes: model.given_up_nodes(),
             ingress: *model.ingress.known()?,

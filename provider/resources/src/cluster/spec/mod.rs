@@ -1,5 +1,6 @@
 //! What a cluster should be. Start with `cluster`, which parses the configuration once.
 
+mod accepted_losses;
 pub(crate) mod admins;
 pub(crate) mod cloud_controller;
 pub(crate) mod cluster;

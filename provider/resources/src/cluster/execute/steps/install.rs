@@ -132,7 +132,7 @@ async fn check_effects(
     let next = cx.run.spec.installation_of_node(&node.pool, &node.name());
     let image_factory = &cx.run.region_context.image_factory;
     Ok(Box::pin(check_image(
-        listed,
+        *listed,
         (&machine.image, &Tags::new()),
         next,
         image_factory,
@@ -289,7 +289,7 @@ async fn install(
         cx.run.region_context.create_schematic(installation).await?;
         let (image, _) = installer(
             cx,
-            &spec.tags,
+            &machine.platform.installer(),
             (custom, installation.schematic.custom()),
             &installation.version,
         )?;

@@ -7,15 +7,16 @@ use planner::listed::{Presence, Stage};
 use talos::client::Clients;
 use talos::config::MachineConfig;
 use talos::kubernetes::Node;
-use tf_provider::{Diagnostic, Diagnostics};
+use tf_provider::{Diagnostic, Diagnostics, path};
 use tokio::time::{Instant, sleep};
 
 use crate::cluster::access::listed::{RESET_LOSS_TAG, STAGE_TAG, ask, entry_of, stage_name, tag};
 use crate::cluster::execute::disk_writes::{check_planned, new_claims};
-use crate::cluster::execute::image_loss::check_image;
+use crate::cluster::execute::image_loss::{ImageOwner, check_image};
 use crate::cluster::execute::run::{
     BOOT_TIMEOUT, Context, Observed, ObservedNode, RESPONSE_TIMEOUT, Run,
 };
+use crate::cluster::spec::extensions::schematic_value;
 use crate::cluster::spec::installation::Installation;
 use crate::machine::hard_disk;
 
@@ -90,27 +91,57 @@ pub(super) async fn check_disks(
     }
     let disks = Box::pin(cx.operation.talos.node(&node.address()?).disks()).await;
     let disks = disks.map_err(|error| unreadable(node, "disks", &error))?;
+    let listed = listed.without_spent_entries(cx.run.prior());
     Ok(check_planned(&listed, &claims, &disks, cx.run.erasures)?)
 }
 
-/// Stops before an installer with which a machine would lose a part of its image.
+/// Stops before an installer with which a machine would lose a part of its image. `running` is the
+/// schematic that the machine reports.
 pub(super) async fn check_next_image(
     cx: &Context<'_>,
     node: ObservedNode<'_>,
+    running: Option<&str>,
     next: &Installation,
 ) -> Result<(), Diagnostics> {
-    let Some(listed) = cx.desired(&node.state.node)?.listed else {
-        return Ok(());
+    let (spec, prior) = (cx.run.spec, cx.run.prior());
+    let owner = match cx.desired(&node.state.node)?.listed {
+        Some(listed) => ImageOwner::from(&listed.without_spent_entries(prior)),
+        None if has_planned_with(cx, node, running) => return Ok(()),
+        None => ImageOwner {
+            cloud: spec.cloud(),
+            node: node.name(),
+            path: path!("accept_image_loss"),
+            accepted: spec.accepted_image_loss(prior),
+        },
     };
-    let booted = cx
-        .operation
-        .talos
-        .node(&node.address()?)
-        .booted_image()
-        .await;
+    let client = cx.operation.talos.node(&node.address()?);
+    let booted = client.booted_image().await;
     let booted = booted.map_err(|error| unreadable(node, "extensions", &error))?;
     let image_factory = &cx.run.region_context.image_factory;
-    Ok(check_image(&listed, (&booted, &node.machine.tags), next, image_factory).await?)
+    Ok(check_image(owner, (&booted, &node.machine.tags), next, image_factory).await?)
+}
+
+/// Returns whether the plan has known the schematic of a cloud's node, and so has named its losses.
+/// No plan knows what an image has that somebody has built without an Image Factory.
+fn has_planned_with(cx: &Context<'_>, node: ObservedNode<'_>, running: Option<&str>) -> bool {
+    let saved = cx.run.recorder.saved_nodes().remove(&node.machine.id);
+    let reported = schematic_value(cx.run.spec.cloud(), running).into_known();
+    running.is_some() && saved.is_some_and(|saved| saved.schematic == reported)
+}
+
+/// Returns the name of a machine's installer in the Image Factory. Only the machine knows whether it
+/// boots with Secure Boot, because that can be switched on and off in its firmware.
+pub(super) async fn installer_name(
+    cx: &Context<'_>,
+    node: ObservedNode<'_>,
+) -> Result<String, Diagnostics> {
+    let platform = cx.operation.talos.node(&node.address()?).platform().await;
+    let mut platform = platform.map_err(|error| unreadable(node, "platform", &error))?;
+    let of_cloud = cx.run.spec.cloud().descriptor().talos_installer.as_ref();
+    if let Some(installer) = of_cloud.filter(|_| !cx.run.spec.lists_machines()) {
+        installer.platform.clone_into(&mut platform.name);
+    }
+    Ok(platform.installer())
 }
 
 fn unreadable(node: ObservedNode<'_>, what: &str, error: &talos::client::Error) -> Diagnostic {

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use clouds::tags::Tags;
 use planner::ConfigChange;
 use sha2::{Digest, Sha256};
 use talos::lifecycle;
@@ -12,10 +11,8 @@ use talos::version::TalosVersion;
 use tf_provider::{Diagnostic, Diagnostics, path};
 
 use super::disruption::while_drained;
-use super::listed::check_next_image;
-use crate::cluster::access::listed::{
-    CUSTOM_INSTALLER_TAG, INSTALLER_TAG, KERNEL_ARGUMENTS_TAG, tag,
-};
+use super::listed::{check_next_image, installer_name};
+use crate::cluster::access::listed::{CUSTOM_INSTALLER_TAG, KERNEL_ARGUMENTS_TAG, tag};
 use crate::cluster::access::machines::INSTALLS_TAG;
 use crate::cluster::execute::run::{Context, ObservedNode, RESPONSE_TIMEOUT};
 use crate::cluster::model::VERSION_PLACEHOLDER;
@@ -28,10 +25,10 @@ const SETTLE_TIMEOUT: Duration = Duration::from_mins(15);
 const MAX_INSTALLATIONS: u32 = 3;
 
 /// Returns the user's installer if there is one, or else that of a schematic or of the official
-/// images. Also returns what it installs. The tags of a listed machine name its platform.
+/// images. Also returns what it installs. `name` is that of the machine's platform.
 pub(super) fn installer(
     cx: &Context<'_>,
-    tags: &Tags,
+    name: &str,
     (custom, schematic): (Option<&str>, Option<&str>),
     version: &TalosVersion,
 ) -> Result<(String, Installation), Diagnostic> {
@@ -49,8 +46,6 @@ pub(super) fn installer(
     let installer =
         installer.ok_or_else(|| Diagnostic::error("The cloud has no installer of Talos").bug())?;
     let schematic = schematic.unwrap_or(installer.official_schematic);
-    let of_cloud = format!("{}-installer", installer.platform);
-    let name = tags.get(INSTALLER_TAG).unwrap_or(&of_cloud);
     let image = format!(
         "{}/{name}/{schematic}:{version}",
         cx.run.region_context.image_factory
@@ -96,7 +91,8 @@ pub(crate) async fn upgrade_talos(
     // older Talos might not read the node's data.
     let version = (&specified.version).max(&running.version);
     let custom = specified.schematic.installer();
-    let (image, wanted) = installer(cx, &node.machine.tags, (custom, schematic), version)?;
+    let name = &Box::pin(installer_name(cx, node)).await?;
+    let (image, wanted) = installer(cx, name, (custom, schematic), version)?;
     // The reboot of an interrupted apply has just completed the upgrade. Another one would disrupt
     // the node for nothing, but it still has to be verified.
     let is_complete = match custom {
@@ -109,7 +105,13 @@ pub(crate) async fn upgrade_talos(
         cx.run.journal().unverified.insert(node.machine.id.clone());
         return record_image(cx, node, custom).await;
     }
-    Box::pin(check_next_image(cx, node, specified)).await?;
+    Box::pin(check_next_image(
+        cx,
+        node,
+        running.schematic.as_deref(),
+        specified,
+    ))
+    .await?;
     // Where Talos allows it, the installer runs before the drain. If it fails, no pod was evicted
     // for nothing.
     if running.version.installs_for_next_boot() {
@@ -155,17 +157,18 @@ pub(super) async fn record_image(
 }
 
 /// Returns the installer of what a node runs.
-fn running_installer(
+async fn running_installer(
     cx: &Context<'_>,
     node: ObservedNode<'_>,
     running: &Installation,
-) -> Result<String, Diagnostic> {
+) -> Result<String, Diagnostics> {
+    let name = &Box::pin(installer_name(cx, node)).await?;
     let tags = &node.machine.tags;
     let source = (
         tag(tags, CUSTOM_INSTALLER_TAG),
         running.schematic.as_deref(),
     );
-    Ok(installer(cx, tags, source, &running.version)?.0)
+    Ok(installer(cx, name, source, &running.version)?.0)
 }
 
 /// Installs an image for the next boot, and keeps what the node runs as its other boot entry.
@@ -192,7 +195,7 @@ async fn install(
     for _ in 0..MAX_INSTALLATIONS {
         // An installer keeps only the default boot entry, which an earlier run may have changed.
         if may_have_run {
-            let current = running_installer(cx, node, running)?;
+            let current = running_installer(cx, node, running).await?;
             let restored = Box::pin(cx.operation.install_talos(address, &current)).await;
             restored.map_err(failed)?;
         }
@@ -230,7 +233,7 @@ pub(crate) async fn keep_installation(
         .installation(address)
         .await
         .map_err(failed)?;
-    let image = running_installer(cx, node, &running)?;
+    let image = running_installer(cx, node, &running).await?;
     // From here on, the tag must not say that the next boot starts the reverted installation.
     let tag = node.machine.tags.get(INSTALLS_TAG);
     if let Some((_, boot_id)) = tag.and_then(|tag| tag.split_once('@')) {

@@ -5,8 +5,8 @@ use tf_provider::Diagnostics;
 use super::context::Context;
 use super::{
     addresses, cloud, cloud_id, config, disk_key, etcd_snapshots, exposure, firewall, groups,
-    ingress_targets, integration, keys, kubernetes_upgrade, machine_configs, machine_types,
-    pool_versions, quota, replacements,
+    image_changes, ingress_targets, integration, keys, kubernetes_upgrade, machine_configs,
+    machine_types, pool_versions, quota, replacements, spent_entries,
 };
 
 /// Runs all checks, and fails with their errors and the earlier `errors`. A check that cannot read
@@ -30,6 +30,8 @@ pub(super) async fn run(context: Context<'_>, mut errors: Diagnostics) -> Result
     quota::warn_about_quota(context).await;
     addresses::warn_about_addresses(context).await;
     etcd_snapshots::check_store(context, &mut errors).await?;
+    spent_entries::check(context, &mut errors);
+    image_changes::check(context, &mut errors).await;
     pool_versions::check(context, &mut errors);
     machine_configs::check_configs(context, &mut errors)?;
     errors.into_result()

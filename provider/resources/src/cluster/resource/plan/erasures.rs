@@ -59,7 +59,12 @@ pub(in crate::cluster::resource) async fn plan(
     });
     let waiting = check_machines(cx, plan, &blocks, inventory).await?;
     let volumes = match Spec::parse(plan) {
-        Some(spec) => {
+        Some(mut spec) => {
+            let before = prior.and_then(|(prior, _)| Spec::parse(prior));
+            for node in spec.nodes.values_mut() {
+                let listed = node.listed.take();
+                node.listed = listed.map(|listed| listed.without_spent_entries(before.as_ref()));
+            }
             let effects = MachineEffects {
                 cx,
                 spec: &spec,

@@ -93,7 +93,7 @@ fn warn_about_snapshot(cx: &PlanContext<ProviderData>, restore: &Restore, plan: 
     if let Some(warning) = restore::unchecked_version_warning(plan) {
         cx.warn(warning);
     }
-    if let Some(warning) = restore::revoked_cas_warning(restore, plan) {
+    if let Some(warning) = restore::new_cas_warning(restore) {
         cx.warn(warning);
     }
 }
