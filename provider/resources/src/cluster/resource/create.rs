@@ -117,15 +117,19 @@ pub(super) async fn create(
         &planned,
         &region_context,
     ));
-    let get_secrets = choose_secrets(cloud, anchor.as_ref(), &plan, restore.as_ref(), &existing);
+    let get_secrets = async {
+        match &running {
+            Some(running) => Ok(running.secrets.clone()),
+            None => {
+                choose_secrets(cloud, anchor.as_ref(), &plan, restore.as_ref(), &existing).await
+            }
+        }
+    };
     let (cluster, bundle) = tokio::try_join!(apply_cluster, get_secrets)?;
     let cluster = listed::set_endpoints(cloud, &plan, cluster, &recorder)
         .await
         .map_err(failed)?;
-    let keyring = Keyring::new(
-        bundle.clone(),
-        restore::ca_generation(restore.as_ref(), planned.ca_generation),
-    );
+    let keyring = Keyring::new(bundle.clone(), planned.ca_generation);
     secrets::check_those_of_user(&plan, &keyring)?;
     recorder.set_keyring(&keyring);
     if plan.fills_secret_store() || anchor.as_ref().is_some_and(secret_store::is_used) {

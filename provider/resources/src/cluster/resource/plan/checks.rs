@@ -4,9 +4,9 @@ use tf_provider::Diagnostics;
 
 use super::context::Context;
 use super::{
-    addresses, cloud, cloud_id, config, disk_key, etcd_snapshots, firewall, groups,
-    ingress_targets, integration, kubernetes_upgrade, machine_configs, machine_types,
-    pool_versions, quota, replacements,
+    addresses, cloud, cloud_id, config, disk_key, etcd_snapshots, exposure, firewall, groups,
+    image_changes, ingress_targets, integration, keys, kubernetes_upgrade, machine_configs,
+    machine_types, pool_versions, quota, replacements, spent_entries,
 };
 
 /// Runs all checks, and fails with their errors and the earlier `errors`. A check that cannot read
@@ -16,6 +16,8 @@ pub(super) async fn run(context: Context<'_>, mut errors: Diagnostics) -> Result
     config::check_region(context, &mut errors);
     replacements::check_generations(context, &mut errors);
     disk_key::check_region(context, &mut errors);
+    keys::check_location(context, &mut errors);
+    exposure::check(context, &mut errors).await;
     firewall::check_firewall(context, &mut errors).await;
     ingress_targets::check_ingress_targets(context);
     ingress_targets::note_ingress(context);
@@ -28,6 +30,8 @@ pub(super) async fn run(context: Context<'_>, mut errors: Diagnostics) -> Result
     quota::warn_about_quota(context).await;
     addresses::warn_about_addresses(context).await;
     etcd_snapshots::check_store(context, &mut errors).await?;
+    spent_entries::check(context, &mut errors);
+    image_changes::check(context, &mut errors).await;
     pool_versions::check(context, &mut errors);
     machine_configs::check_configs(context, &mut errors)?;
     errors.into_result()

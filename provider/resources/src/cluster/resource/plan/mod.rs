@@ -21,10 +21,12 @@ mod disk_encryption;
 mod disk_key;
 pub(super) mod erasures;
 mod etcd_snapshots;
+mod exposure;
 mod extensions;
 mod firewall;
 mod groups;
 mod host_firewall;
+mod image_changes;
 mod ingress_targets;
 mod integration;
 pub(super) mod keys;
@@ -42,6 +44,7 @@ mod public_endpoint;
 mod quota;
 mod replacements;
 mod rollout;
+mod spent_entries;
 mod steps;
 mod talos_upgrade;
 mod unstored_patches;
@@ -107,6 +110,7 @@ pub(super) async fn create(
         let cloud_region = &region_id.cloud_region;
         plan.provider_type = cloud_region.provider_type.as_str().into();
         plan.provider_region = cloud_region.provider_region.as_str().into();
+        keys::plan_location(cloud_region.provider_type, config, plan);
         integration::plan_new(region_id, config, plan, &mut errors);
         is_private = plan_public_endpoint(cx, region_id, config, plan, &mut errors).await?;
         check_environment(&cx.provider_data, region_id)?;
@@ -237,6 +241,7 @@ pub(super) async fn update(
         secrets,
     };
     Box::pin(checks::run(context, errors)).await?;
+    exposure::warn(context, private.is_some_and(|private| !private.is_assumed)).await;
     warn_about_groups(cx, prior, plan);
     Box::pin(unstored_patches::plan_update(
         cx,
