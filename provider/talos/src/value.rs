@@ -85,6 +85,12 @@ impl ConfigValue {
             .try_fold(self, |value, key| value.as_map()?.get(key))
     }
 
+    /// Like [`Self::at`], to change the value.
+    pub(crate) fn at_mut(&mut self, path: &[&str]) -> Option<&mut ConfigValue> {
+        path.iter()
+            .try_fold(self, |value, key| value.as_map_mut()?.get_mut(key))
+    }
+
     /// Returns the string at a path of keys.
     pub fn text_at(&self, path: &[&str]) -> Option<&str> {
         self.at(path)?.as_text()

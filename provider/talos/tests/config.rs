@@ -10,8 +10,12 @@
 use std::sync::LazyLock;
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-use talos::config::{ClusterInput, GenerateError, MachineConfig, NodeInput, Role, generate};
+use talos::config::{
+    ClusterInput, EXCLUDE_FROM_LOAD_BALANCERS, GenerateError, MachineConfig, NodeInput, Role,
+    generate,
+};
 use talos::patch::Patch;
+use talos::reboot::requires_reboot;
 use talos::secrets::SecretsBundle;
 use talos::validate::validate;
 use talos::version::{KubernetesVersion, TalosVersion};
@@ -374,6 +378,75 @@ fn patches_can_change_registries_and_add_cidr_blocks() {
             None,
             "{patch}"
         );
+    }
+}
+
+#[test]
+fn patches_configure_the_kubelet_in_both_forms() {
+    let patches = [
+        "{apiVersion: v1alpha1, kind: KubeletConfig, config: {maxPods: 1, podPidsLimit: 2}}",
+        "{apiVersion: v1alpha1, kind: KubeCredentialProviderConfig, configuration: {kind: Mine}}",
+        "machine: {kubelet: {extraConfig: {maxPods: 3}, extraArgs: {v: '4'}, extraMounts: \
+         [{destination: /var/lib/longhorn, source: /var/lib/longhorn, type: bind}]}}",
+        "{apiVersion: v1alpha1, kind: KubeletConfig, extraArgs: {v: '5'}}",
+    ]
+    .map(|text| Patch::parse(text, &version(TALOS)).unwrap());
+    let node = NodeInput {
+        patches: &patches,
+        taints: vec!["storage:NoSchedule".to_owned()],
+        ..NodeInput::new(Role::Worker)
+    };
+    for contract in ["v1.13.9", TALOS] {
+        let config = generate_valid(contract, &node);
+        let documents: Vec<serde_json::Value> =
+            serde_saphyr::from_multiple(config.to_yaml()).unwrap();
+        let expected = serde_json::json!({
+            "image": "ghcr.io/siderolabs/kubelet:v1.35.4",
+            "extraArgs": { "register-with-taints": "storage:NoSchedule", "v": "5" },
+            "extraConfig": { "maxPods": 3, "podPidsLimit": 2 },
+            "extraMounts": [{ "destination": "/var/lib/longhorn", "source": "/var/lib/longhorn", "type": "bind" }],
+            "credentialProviderConfig": { "kind": "Mine" },
+            "defaultRuntimeSeccompProfileEnabled": true,
+            "disableManifestsDirectory": true,
+        });
+        assert_eq!(documents[0]["machine"]["kubelet"], expected, "{contract}");
+    }
+}
+
+#[test]
+fn an_image_keeps_its_version_in_the_other_form() {
+    let moved = |tag: &str| {
+        let patch = format!(
+            "{{apiVersion: v1alpha1, kind: KubeletConfig, $patch: delete}}\n---\n\
+             machine: {{kubelet: {{image: 'mirror.example.com/kubelet:{tag}'}}}}"
+        );
+        patched(TALOS, Role::Worker, &patch).err()
+    };
+    assert_eq!(moved("v1.35.4"), None);
+    assert!(
+        moved("v1.30.0")
+            .unwrap()
+            .contains("`machine.kubelet.image`")
+    );
+}
+
+#[test]
+fn only_a_control_plane_with_workloads_gets_traffic() {
+    for contract in ["v1.13.9", TALOS] {
+        for runs_workloads in [false, true] {
+            let mut input = cluster(contract);
+            input.schedule_on_control_planes = runs_workloads;
+            let before = generate(&BUNDLE, &input, &NodeInput::new(Role::ControlPlane)).unwrap();
+            let after = before.clone().with_traffic_for_workloads();
+            let labels = after.detect_inputs().labels;
+            assert_eq!(
+                labels.contains_key(EXCLUDE_FROM_LOAD_BALANCERS),
+                !runs_workloads
+            );
+            for talos in [contract, TALOS] {
+                assert!(!requires_reboot(&before, &after, &version(talos)));
+            }
+        }
     }
 }
 

@@ -67,16 +67,23 @@ impl Component {
     /// Returns the settings in a config, and the prefix of their paths in messages:
     /// `cluster.apiServer.` or `KubeAPIServerConfig: `.
     pub(crate) fn settings(self, documents: &Documents) -> Option<(String, &ConfigValue)> {
+        self.forms(documents).next()
+    }
+
+    /// Like [`Self::settings`], but returns both forms if an invalid config has both.
+    pub(super) fn forms(
+        self,
+        documents: &Documents,
+    ) -> impl Iterator<Item = (String, &ConfigValue)> {
         let place = self.place();
-        let in_main_document = documents.main().and_then(|document| document.at(&place));
-        let separate = || {
-            documents
-                .get(self.kind())
-                .map(|document| (format!("{}: ", self.kind()), document))
-        };
-        in_main_document
-            .map(|settings| (format!("{}.", place.join(".")), settings))
-            .or_else(separate)
+        let in_main_document = documents
+            .main()
+            .and_then(|document| document.at(&place))
+            .map(|settings| (format!("{}.", place.join(".")), settings));
+        let separate = documents
+            .get(self.kind())
+            .map(|document| (format!("{}: ", self.kind()), document));
+        in_main_document.into_iter().chain(separate)
     }
 }
 

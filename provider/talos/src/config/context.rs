@@ -6,14 +6,12 @@ use ipnet::IpNet;
 
 use super::contract::Contract;
 use super::input::{ClusterInput, NodeInput};
+use super::load_balancers::EXCLUDE_FROM_LOAD_BALANCERS;
 use crate::secrets::SecretsBundle;
 use crate::value::{ConfigValue, Map};
 
 const KUBELET_IMAGE: &str = "ghcr.io/siderolabs/kubelet";
 const KUBERNETES_IMAGES: &str = "registry.k8s.io";
-/// Label of nodes that are no targets of the load balancers of Services.
-pub(crate) const EXCLUDE_FROM_LOAD_BALANCERS: &str =
-    "node.kubernetes.io/exclude-from-external-load-balancers";
 
 /// The inputs of all documents.
 pub(super) struct Context<'a> {

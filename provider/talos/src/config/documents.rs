@@ -72,6 +72,31 @@ impl Documents {
         self.cluster(path)?.as_text()
     }
 
+    /// Returns the admission plugins of the API server, each with `name` and `configuration`.
+    pub(crate) fn admission_plugins(&self) -> impl Iterator<Item = &ConfigValue> {
+        let in_main_document = self
+            .cluster(&["apiServer", "admissionControl"])
+            .and_then(ConfigValue::as_list)
+            .unwrap_or_default();
+        in_main_document
+            .iter()
+            .chain(self.get_all("KubeAdmissionControlConfig"))
+    }
+
+    /// Returns a value of the main document, or of the first document of a kind.
+    pub(super) fn at_mut(&mut self, kind: Option<&str>, path: &[&str]) -> Option<&mut ConfigValue> {
+        let mut all = self.0.iter_mut();
+        all.find(|document| document.text_at(&["kind"]) == kind)?
+            .at_mut(path)
+    }
+
+    /// Removes the first document of a kind, and returns it.
+    pub(super) fn take(&mut self, kind: &str) -> Option<ConfigValue> {
+        let is_of_kind = |document: &ConfigValue| document.text_at(&["kind"]) == Some(kind);
+        let index = self.0.iter().position(is_of_kind)?;
+        Some(self.0.remove(index))
+    }
+
     pub(super) fn inline_manifests(&self) -> impl Iterator<Item = &str> {
         let in_main_document = self
             .cluster(&["inlineManifests"])

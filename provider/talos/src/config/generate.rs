@@ -11,8 +11,8 @@ use super::contract::Contract;
 use super::documents::Documents;
 use super::immutable_fields::{self, ImmutableFieldError};
 use super::{
-    ClusterInput, MachineConfig, NodeInput, Role, kubernetes_documents, main_document,
-    talos_documents,
+    ClusterInput, MachineConfig, NodeInput, Role, kubelet, kubernetes_documents, main_document,
+    pod_security, talos_documents,
 };
 
 /// The kubelet argument that sets the taints of a worker.
@@ -101,12 +101,12 @@ pub fn generate(
     }
     let unpatched = (!node.patches.is_empty()).then(|| documents.clone());
     for (index, patch) in node.patches.iter().enumerate() {
-        patch
-            .apply(&mut documents)
+        kubelet::apply(patch, &mut documents)
             .map_err(|source| GenerateError::Patch { index, source })?;
     }
     if let Some(unpatched) = unpatched {
         immutable_fields::check(&unpatched, &documents)?;
+        pod_security::drop_repeated_exemptions(&mut documents);
     }
     Ok(MachineConfig::new(documents))
 }

@@ -3,6 +3,7 @@
 
 use crate::value::ConfigValue;
 
+use super::components::Component;
 use super::documents::Documents;
 
 /// The kind of a document; `None` for the main document.
@@ -46,20 +47,6 @@ const CIDR_BLOCKS: &[(Kind, &[&str])] = &[
     (None, &["cluster", "network", "serviceSubnets"]),
     (Some("KubeNetworkConfig"), &["podSubnets"]),
     (Some("KubeNetworkConfig"), &["serviceSubnets"]),
-];
-
-/// Kubernetes images. A patch can change the registry, but not the version.
-const IMAGES: &[(Kind, &[&str])] = &[
-    (None, &["machine", "kubelet", "image"]),
-    (None, &["cluster", "apiServer", "image"]),
-    (None, &["cluster", "controllerManager", "image"]),
-    (None, &["cluster", "scheduler", "image"]),
-    (None, &["cluster", "proxy", "image"]),
-    (Some("KubeletConfig"), &["image"]),
-    (Some("KubeAPIServerConfig"), &["image"]),
-    (Some("KubeControllerManagerConfig"), &["image"]),
-    (Some("KubeSchedulerConfig"), &["image"]),
-    (Some("KubeProxyConfig"), &["image"]),
 ];
 
 /// A patch that changes an immutable field. Never contains values, because most are secret.
@@ -132,23 +119,41 @@ pub(super) fn check(before: &Documents, after: &Documents) -> Result<(), Immutab
             return Err(ImmutableFieldError::CidrOrder(location(*kind, path)));
         }
     }
-    for (kind, path) in IMAGES {
-        let tag = |documents| {
-            at(documents, *kind, path)
-                .and_then(ConfigValue::as_text)
-                .and_then(tag)
-        };
-        if let Some(old) = tag(before)
-            && tag(after) != Some(old)
-            && !(is_removable(path, *kind) && at(after, *kind, path).is_none())
-        {
-            return Err(ImmutableFieldError::Image(
-                location(*kind, path),
-                old.to_owned(),
-            ));
-        }
+    Component::ALL
+        .into_iter()
+        .try_for_each(|component| check_image(component, before, after))
+}
+
+/// A patch can change the registry of an image, and move it to the other form of the component's
+/// settings, but cannot change its version.
+fn check_image(
+    component: Component,
+    before: &Documents,
+    after: &Documents,
+) -> Result<(), ImmutableFieldError> {
+    let images = |documents| -> Vec<(String, &str)> {
+        let forms = component.forms(documents);
+        forms
+            .filter_map(|(prefix, settings)| {
+                Some((prefix + "image", settings.text_at(&["image"])?))
+            })
+            .collect()
+    };
+    let Some((generated, Some(version))) =
+        images(before).pop().map(|(path, image)| (path, tag(image)))
+    else {
+        return Ok(());
+    };
+    let patched = images(after);
+    // Some CNIs replace kube-proxy.
+    let removed = (patched.is_empty() && component != Component::Proxy).then_some(generated);
+    let changed = patched
+        .into_iter()
+        .find(|(_, image)| tag(image) != Some(version));
+    match removed.or(changed.map(|(path, _)| path)) {
+        Some(path) => Err(ImmutableFieldError::Image(path, version.to_owned())),
+        None => Ok(()),
     }
-    Ok(())
 }
 
 /// Returns whether a list still has all its elements.
@@ -181,11 +186,6 @@ fn list<'v>(value: &'v ConfigValue, path: &[&str]) -> &'v [ConfigValue] {
         .at(path)
         .and_then(ConfigValue::as_list)
         .unwrap_or_default()
-}
-
-/// Returns whether a patch may remove this image. Only that of kube-proxy, which some CNIs replace.
-fn is_removable(path: &[&str], kind: Kind) -> bool {
-    path.contains(&"proxy") || kind == Some("KubeProxyConfig")
 }
 
 fn at<'d>(documents: &'d Documents, kind: Kind, path: &[&str]) -> Option<&'d ConfigValue> {

@@ -7,7 +7,7 @@ use super::context::{Context, cidr_blocks, string_map};
 
 pub(super) const DNS_DOMAIN: &str = "cluster.local";
 pub(super) const KUBE_PRISM_PORT: i64 = 7445;
-const CONTROL_PLANE_LABEL: &str = "node-role.kubernetes.io/control-plane";
+pub(super) const CONTROL_PLANE_LABEL: &str = "node-role.kubernetes.io/control-plane";
 const FLANNEL_PORT: i64 = 4789;
 
 /// Generates the documents of every node.

@@ -18,9 +18,12 @@ mod immutable_fields;
 mod input;
 mod install;
 mod issuers;
+mod kubelet;
 mod kubernetes_documents;
+mod load_balancers;
 mod main_document;
 mod network;
+mod pod_security;
 mod secret_settings;
 mod taints;
 mod talos_documents;
@@ -28,7 +31,6 @@ mod volumes;
 
 pub use changes::{Change, Edit};
 pub use components::Component;
-pub(crate) use context::EXCLUDE_FROM_LOAD_BALANCERS;
 pub use detect::DetectedInputs;
 pub use disk_claims::{DiskClaim, DiskUse};
 pub use disk_encryption::disk_encryption_patches;
@@ -37,6 +39,7 @@ pub(crate) use generate::parse_taint;
 pub use generate::{GenerateError, generate};
 pub use immutable_fields::ImmutableFieldError;
 pub use input::{ClusterInput, NodeInput, Role};
+pub use load_balancers::EXCLUDE_FROM_LOAD_BALANCERS;
 pub(crate) use volumes::user_volumes;
 
 use sha2::{Digest, Sha256};

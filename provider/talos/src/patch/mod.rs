@@ -173,6 +173,17 @@ impl Patch {
             }
         }
     }
+
+    /// Merges `right` into `left` with the rules of this patch's Talos version. `expression` is
+    /// their type in the schema.
+    pub(crate) fn merge(
+        &self,
+        left: &mut ConfigValue,
+        right: &ConfigValue,
+        expression: &str,
+    ) -> Result<(), ApplyError> {
+        merge::value(left, right, expression, Schema::new(self.version.minor()))
+    }
 }
 
 impl From<Problem> for PatchError {

@@ -1,6 +1,6 @@
 //! Finds settings that are in the main document although another document already configures them.
 //!
-//! This happens with patches that were written for configs of an older contract.
+//! This happens with patches that were written for configs of another contract.
 
 use crate::value::ConfigValue;
 
@@ -51,6 +51,7 @@ const CONFLICTS: &[(&str, &[&str])] = &[
     ),
     ("KubeCoreDNSConfig", &["cluster.coreDNS"]),
     ("KubeletConfig", &["machine.kubelet"]),
+    ("KubeCredentialProviderConfig", &["machine.kubelet"]),
     ("KubePrismConfig", &["machine.features.kubePrism"]),
     ("KubeNetworkConfig", &["cluster.network"]),
     ("KubeFlannelCNIConfig", &["cluster.network"]),
@@ -58,6 +59,9 @@ const CONFLICTS: &[(&str, &[&str])] = &[
         "KubeNodeConfig",
         &[
             "cluster.allowSchedulingOnControlPlanes",
+            "machine.kubelet.nodeIP",
+            "machine.kubelet.registerWithFQDN",
+            "machine.kubelet.skipNodeRegistration",
             "machine.nodeLabels",
             "machine.nodeAnnotations",
             "machine.nodeTaints",
@@ -104,6 +108,24 @@ const CONTROL_PLANE_ONLY: [&str; 14] = [
 ];
 
 impl Validator<'_> {
+    /// Names the form that the config contract generates, because the other is from a patch.
+    fn conflict(&mut self, kind: &str, path: &str) {
+        let is_generated = self.documents.get("KubeClusterConfig").is_some()
+            || (kind == "HostnameConfig" && path == "machine.network.hostname");
+        let message = if is_generated {
+            format!(
+                "the machine config has the document `{kind}` for this. Patch that document \
+                 instead, or create the cluster with an earlier `config_contract`."
+            )
+        } else {
+            format!(
+                "Talos does not accept this field together with the document `{kind}`. With the \
+                 cluster's `config_contract`, patch the field instead of the document."
+            )
+        };
+        self.add(path, message);
+    }
+
     pub(super) fn conflicts(&mut self) {
         let documents = self.documents;
         let Some(main) = documents.main() else { return };
@@ -114,11 +136,7 @@ impl Validator<'_> {
             for path in *paths {
                 let keys: Vec<_> = path.split('.').collect();
                 if main.at(&keys).is_some_and(is_conflicting) {
-                    let message = format!(
-                        "the machine config has the document `{kind}` for this. Patch that \
-                         document instead."
-                    );
-                    self.add(*path, message);
+                    self.conflict(kind, path);
                 }
             }
         }
@@ -126,9 +144,7 @@ impl Validator<'_> {
         if resolver.is_some_and(|resolver| resolver.at(&["hostDNS"]).is_some())
             && main.at(&["machine", "features", "hostDNS"]).is_some()
         {
-            let message = "the machine config has the document `ResolverConfig` for this. Patch \
-                           that document instead.";
-            self.add("machine.features.hostDNS", message);
+            self.conflict("ResolverConfig", "machine.features.hostDNS");
         }
         if self.is_control_plane() {
             return;

@@ -1,12 +1,14 @@
 //! Validates machine configs: [`validate`] like Talos does, [`boot_failures()`],
-//! [`reserved_arguments()`], [`removed_by_kubernetes()`], [`forbidden_on_workers()`] and
-//! [`ignored_settings()`] for settings that Talos' API accepts, but that do not work.
+//! [`reserved_arguments()`], [`removed_by_kubernetes()`], [`refused_by_api_server()`],
+//! [`forbidden_on_workers()`] and [`ignored_settings()`] for settings that Talos' API accepts, but
+//! that do not work.
 //!
 //! Talos does not start its API on a node whose user data is invalid, so configs are validated
 //! before any machine is created. [`validate`] never rejects a config that Talos accepts. It checks
 //! only what `config::generate` or a patch can get wrong. Source: the `Validate` and
 //! `V1Alpha1ConflictValidate` methods of Talos' config types, in the mode `cloud`.
 
+mod api_server;
 mod boot_failures;
 mod cluster;
 mod conflicts;
@@ -24,6 +26,7 @@ mod selectors;
 mod service_rules;
 mod storage_rules;
 
+pub use api_server::refused_by_api_server;
 pub use boot_failures::boot_failures;
 pub use forbidden_on_workers::forbidden_on_workers;
 pub use ignored_settings::ignored_settings;

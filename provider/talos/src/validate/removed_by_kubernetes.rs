@@ -87,7 +87,7 @@ pub fn removed_by_kubernetes(config: &MachineConfig) -> Vec<Violation> {
 
 /// Returns the names in an argument such as `A=true,B=false` or `A,B`. Since Talos v1.12, an
 /// argument can also be a list.
-fn values<'a>(arguments: Option<&'a ConfigValue>, name: &str) -> Vec<&'a str> {
+pub(super) fn values<'a>(arguments: Option<&'a ConfigValue>, name: &str) -> Vec<&'a str> {
     let Some(argument) = arguments.and_then(|arguments| arguments.at(&[name])) else {
         return Vec::new();
     };

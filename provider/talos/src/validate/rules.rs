@@ -3,6 +3,8 @@
 //! A path names fields, separated by dots. `NAME[]` stands for each item of a list, and the empty
 //! path for the value itself. Messages never contain values, which can be secret.
 
+use std::collections::HashSet;
+
 use crate::value::{ConfigValue, Map};
 
 use super::{Violation, list};
@@ -20,6 +22,13 @@ pub(super) enum Rule {
     Valid(&'static str, Format),
     /// The field has one of these values, unless it is missing or empty. Case does not matter.
     OneOf(&'static str, &'static [&'static str]),
+    /// Like `OneOf`, but case matters.
+    Exactly(&'static str, &'static [&'static str]),
+    /// No two fields at the path have the same value, unless it is empty.
+    Unique(&'static str),
+    /// The mapping has only these fields, with these types. It is for free-form settings, whose
+    /// fields are not in Talos' schema.
+    Fields(&'static [(&'static str, Type)]),
     /// The field is a number from a minimum to a maximum, unless it is missing.
     Between(&'static str, i64, i64),
     /// All keys of a mapping have a format.
@@ -36,10 +45,51 @@ pub(super) enum Rule {
     When(Condition, &'static [Rule]),
 }
 
+/// The type of a field in free-form settings.
+#[derive(Clone, Copy)]
+pub(super) enum Type {
+    Text,
+    Texts,
+    Bool,
+    Mapping,
+    Mappings,
+}
+
+impl Type {
+    /// Go reads `null` as the zero value of any type.
+    fn accepts(self, value: &ConfigValue) -> bool {
+        match (self, value) {
+            (_, ConfigValue::Null)
+            | (Self::Text, ConfigValue::Text(_))
+            | (Self::Bool, ConfigValue::Bool(_))
+            | (Self::Mapping, ConfigValue::Map(_)) => true,
+            (Self::Texts, ConfigValue::List(items)) => {
+                items.iter().all(|item| Self::Text.accepts(item))
+            }
+            (Self::Mappings, ConfigValue::List(items)) => {
+                items.iter().all(|item| Self::Mapping.accepts(item))
+            }
+            _ => false,
+        }
+    }
+
+    fn description(self) -> &'static str {
+        match self {
+            Self::Text => "a string",
+            Self::Texts => "a list of strings",
+            Self::Bool => "`true` or `false`",
+            Self::Mapping => "a mapping",
+            Self::Mappings => "a list of mappings",
+        }
+    }
+}
+
 /// When rules apply.
 pub(super) enum Condition {
     /// The field is set.
     IsSet(&'static str),
+    /// Something is set in the value itself.
+    IsNotEmpty,
     /// The field is not set.
     IsUnset(&'static str),
     /// The field has one of these values. The empty string also stands for a missing field.
@@ -189,11 +239,20 @@ impl Checker<'_> {
                 (!text.is_empty() && !(format.is_valid)(text))
                     .then(|| format!("the value must be {}", format.expected))
             }),
-            Rule::OneOf(path, values) => self.check_each(parent, path, |value| {
-                let text = scalar(value, "");
-                (!text.is_empty() && !is_one_of(text, values))
-                    .then(|| format!("the value is not one of `{}`", values.join("`, `")))
-            }),
+            Rule::OneOf(path, values) => self.check_choice(parent, path, values, is_one_of),
+            Rule::Exactly(path, values) => {
+                self.check_choice(parent, path, values, |text, values| values.contains(&text));
+            }
+            Rule::Unique(path) => {
+                let mut seen = HashSet::new();
+                for field in parent.find(path) {
+                    let text = scalar(field.value, "");
+                    if !text.is_empty() && !seen.insert(text) {
+                        self.add(&field.path, "an earlier item has the same value".to_owned());
+                    }
+                }
+            }
+            Rule::Fields(known) => self.check_fields(parent, known),
             Rule::Between(path, min, max) => self.check_each(parent, path, |value| {
                 let number = scalar(value, "").parse::<i64>().ok()?;
                 (number < min || number > max).then(|| match max {
@@ -229,6 +288,34 @@ impl Checker<'_> {
         }
     }
 
+    fn check_choice(
+        &mut self,
+        parent: &Field<'_>,
+        path: &str,
+        values: &[&str],
+        is_valid: fn(&str, &[&str]) -> bool,
+    ) {
+        self.check_each(parent, path, |value| {
+            let text = scalar(value, "");
+            (!text.is_empty() && !is_valid(text, values))
+                .then(|| format!("the value is not one of `{}`", values.join("`, `")))
+        });
+    }
+
+    fn check_fields(&mut self, parent: &Field<'_>, known: &[(&str, Type)]) {
+        for (key, value) in parent.value.as_map().into_iter().flat_map(Map::iter) {
+            let message = match known.iter().find(|(name, _)| *name == key) {
+                Some((_, expected)) if expected.accepts(value) => continue,
+                Some((_, expected)) => format!("the value must be {}", expected.description()),
+                None => {
+                    let names: Vec<&str> = known.iter().map(|(name, _)| *name).collect();
+                    format!("the field is not one of `{}`", names.join("`, `"))
+                }
+            };
+            self.add(&parent.path_of(key), message);
+        }
+    }
+
     /// Adds the problem of each field at a path that has one.
     fn check_each(
         &mut self,
@@ -246,6 +333,7 @@ impl Checker<'_> {
     fn holds(&self, condition: &Condition, parent: &Field<'_>) -> bool {
         match *condition {
             Condition::IsSet(path) => parent.is_set(path),
+            Condition::IsNotEmpty => has_content(parent.value),
             Condition::IsUnset(path) => !parent.is_set(path),
             Condition::Is(path, values) => is_one_of(scalar(parent.value, path), values),
             Condition::IsNot(path, values) => !is_one_of(scalar(parent.value, path), values),
