@@ -110,18 +110,15 @@ async fn an_unknown_api_server_flag_breaks_only_the_first_node(kind: Kind) {
     .await;
 }
 
-/// The policy is a file. The resource that describes the pod does not change.
+/// The authorizers are in a file. The resource that describes the pod does not change.
 #[acceptance(slow)]
-async fn an_invalid_audit_policy_breaks_only_the_first_node(kind: Kind) {
-    let policy = json!({ "apiVersion": "audit.k8s.io/v1", "kind": "Policy", "rules": [{ "level": "Everything" }] });
-    let patch = json!({ "apiVersion": "v1alpha1", "kind": "KubeAuditPolicyConfig", "configuration": policy });
-    stops_at_the_first_node(
-        kind,
-        &patch,
-        "kube-apiserver",
-        "rules[0].level: Unsupported value",
-    )
-    .await;
+async fn a_missing_file_of_an_authorizer_breaks_only_the_first_node(kind: Kind) {
+    let webhook = json!({
+        "timeout": "3s", "subjectAccessReviewVersion": "v1", "failurePolicy": "NoOpinion",
+        "connectionInfo": { "type": "KubeConfigFile", "kubeConfigFile": "/missing" },
+    });
+    let patch = json!({ "apiVersion": "v1alpha1", "kind": "KubeAuthorizerConfig", "name": "mine", "type": "Webhook", "webhook": webhook });
+    stops_at_the_first_node(kind, &patch, "kube-apiserver", "error loading file").await;
 }
 
 #[acceptance(slow)]

@@ -3,6 +3,7 @@
 mod accepted_cas;
 mod changed_plans;
 mod config_changes;
+mod config_contract;
 mod config_effects;
 mod crashes;
 mod data_sources;

@@ -172,6 +172,12 @@ async fn the_data_source_shows_a_waiting_machine(kind: Kind) {
         crate::harness::kubernetes::taints(&lab.workspace).await,
         [""; 0]
     );
+    let nodes = crate::harness::kubernetes::get(&lab.workspace, "/api/v1/nodes").await;
+    assert!(
+        !nodes
+            .to_string()
+            .contains(talos::config::EXCLUDE_FROM_LOAD_BALANCERS)
+    );
     lab.apply().await.succeeds();
     let machine = lab
         .workspace

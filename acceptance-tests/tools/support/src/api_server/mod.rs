@@ -76,12 +76,12 @@ impl ApiServer {
         set("endpoint-reconciler-type", "none");
         // The following settings are those of Talos.
         set("enable-admission-plugins", "NodeRestriction");
-        set("authorization-mode", "Node,RBAC");
         set("allow-privileged", "true");
-        if options
-            .iter()
-            .all(|(option, _)| *option != "authentication-config")
-        {
+        let lacks = |name: &str| options.iter().all(|(option, _)| *option != name);
+        if lacks("authorization-config") {
+            set("authorization-mode", "Node,RBAC");
+        }
+        if lacks("authentication-config") {
             set("anonymous-auth", "false");
         }
         for (option, value) in options {

@@ -224,9 +224,10 @@ pub(crate) struct ClusterModel {
     /// Region of the cloud, such as `us-east-1`.
     #[attr(computed, stable)]
     pub(crate) provider_region: Value<String>,
-    /// Talos version that the cluster was created with. After an upgrade, nodes keep the machine
-    /// config defaults of this version.
-    #[attr(computed, stable)]
+    /// Talos version whose machine config format and defaults the nodes have, such as `v1.13.9`.
+    /// Defaults to `talos_version` at creation, and never changes. Set it to create a cluster with
+    /// patches that were written for an earlier version.
+    #[attr(optional, computed, stable, validate = validators::talos_version)]
     pub(crate) config_contract: Value<String>,
     /// ID of the cloud object that identifies the cluster and has its ownership ID. On AWS, it is
     /// the nodes' security group.

@@ -16,7 +16,8 @@ pub(crate) struct MetalCluster {
     /// `endpoint` as a virtual IP. Defaults to no virtual IP.
     #[attr(optional)]
     pub(crate) vip_link: Value<String>,
-    /// Whether workloads run on the control-plane nodes too. Defaults to `false`.
+    /// Whether workloads run on the control-plane nodes too. Load balancers then send them
+    /// traffic, unless `talosctl_defaults` is set. Defaults to `false`.
     #[attr(optional)]
     pub(crate) schedule_on_control_plane: Value<bool>,
     /// Whether to leave out what the provider adds to the defaults of `talosctl`: a join token only

@@ -41,11 +41,12 @@ pub(super) async fn create(
     secrets::check_generation_of_user(&plan)?;
 
     let restore = Restore::open(cx.provider(), &plan).await?;
-    let mut plan = ClusterModel {
-        config_contract: adoption::config_contract(&plan)
-            .unwrap_or_else(|| restore::config_contract(restore.as_ref(), &plan)),
-        ..plan
-    };
+    let mut plan = plan;
+    if !plan.config_contract.is_known() {
+        let restored = || restore.as_ref()?.config_contract();
+        let existing = adoption::config_contract(&plan).or_else(restored);
+        plan.config_contract = existing.unwrap_or_else(|| plan.canonical_talos_version().into());
+    }
     let planned = Spec::require(&plan)?;
     let name = planned.id.name.clone();
     let cloud = region_context.cloud.as_ref();

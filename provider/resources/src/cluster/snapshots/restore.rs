@@ -120,13 +120,11 @@ fn secrets_key(settings: &RestoreFrom, key: &str) -> Option<String> {
     }
 }
 
-/// Returns the config contract of a new cluster. A restored one keeps that of the old cluster,
-/// which its encrypted objects in etcd depend on.
-pub(crate) fn config_contract(restore: Option<&Restore>, plan: &ClusterModel) -> Value<String> {
-    let contract = restore
-        .and_then(|restore| restore.cluster.config_contract.as_ref())
-        .map(ToString::to_string);
-    contract.or_else(|| plan.canonical_talos_version()).into()
+impl Restore {
+    /// Returns the config contract of the snapshot's cluster, if its secrets name one.
+    pub(crate) fn config_contract(&self) -> Option<Value<String>> {
+        Some(self.cluster.config_contract.as_ref()?.to_string().into())
+    }
 }
 
 /// Returns the generation of a new cluster's CAs. If a restore brings older ones back, the next

@@ -7,13 +7,14 @@ use clouds::{Cloud, ConfigPatchInput, MachineRole, ProviderType, UserDataTooLarg
 use ipnet::Ipv4Net;
 use sha2::{Digest, Sha256};
 use talos::config::{
-    ClusterInput, GenerateError, MachineConfig, NodeInput, Role, disk_encryption_patches, generate,
+    ClusterInput, EXCLUDE_FROM_LOAD_BALANCERS, GenerateError, MachineConfig, NodeInput, Role,
+    disk_encryption_patches, generate,
 };
 use talos::patch::Patch;
 use talos::secrets::SecretsBundle;
 use talos::validate::{
-    Violation, boot_failures, forbidden_on_workers, ignored_settings, removed_by_kubernetes,
-    reserved_arguments, validate,
+    Violation, boot_failures, forbidden_on_workers, ignored_settings, refused_by_api_server,
+    removed_by_kubernetes, reserved_arguments, validate,
 };
 use talos::version::{KubernetesVersion, TalosVersion};
 use tf_provider::{Diagnostic, Diagnostics, Value};
@@ -401,6 +402,11 @@ impl<'a> ConfigGenerator<'a> {
             Some(address) => config.with_flannel_towards(address),
             None => config,
         };
+        let config = if self.decides_on_traffic(node) {
+            config.with_traffic_for_workloads()
+        } else {
+            config
+        };
         if marks().next().is_none() {
             return Ok(config);
         }
@@ -412,6 +418,17 @@ impl<'a> ConfigGenerator<'a> {
         // fingerprint.
         MachineConfig::parse(config.to_yaml(), &cluster.talos_version)
             .map_err(|error| generation_error(node, &error.to_string()))
+    }
+
+    /// Returns whether the provider decides if load balancers send traffic to a control-plane node.
+    /// A user who sets or deletes the label decides instead.
+    fn decides_on_traffic(&self, node: &DesiredNode) -> bool {
+        // A JSON patch escapes the slash after the prefix.
+        let name = EXCLUDE_FROM_LOAD_BALANCERS.trim_prefix("node.kubernetes.io/");
+        node.is_control_plane()
+            && !self.input.has_talosctl_defaults()
+            && !node.labels.contains_key(EXCLUDE_FROM_LOAD_BALANCERS)
+            && !node.patches.iter().any(|patch| patch.text.contains(name))
     }
 
     /// Returns a config without the argument that [`Self::node_config`] adds after all patches.
@@ -481,7 +498,9 @@ impl<'a> ConfigGenerator<'a> {
             return Err(join_token_removed(node));
         }
         let mut refused = removed_by_kubernetes(&config);
-        if !node.is_control_plane() {
+        if node.is_control_plane() {
+            refused.extend(refused_by_api_server(&config));
+        } else {
             refused.extend(forbidden_on_workers(&config));
         }
         if !refused.is_empty() {

@@ -50,14 +50,32 @@ impl MachineConfig {
     /// Returns what a component logs before it exits because of its config files, or `None` if it
     /// accepts them.
     pub(crate) fn config_file_error(&self, component: &str) -> Option<String> {
+        let error = self.audit_error().or_else(|| self.webhook_error());
+        error.filter(|_| component == "kube-apiserver")
+    }
+
+    /// The API server sees only Talos' own files, and those of `extraVolumes`.
+    fn webhook_error(&self) -> Option<String> {
+        let mut authorizers = self.documents_of("KubeAuthorizerConfig");
+        let file = authorizers.find_map(|authorizer| {
+            authorizer.get("webhook")?["connectionInfo"]["kubeConfigFile"].as_str()
+        })?;
+        let settings = self.component_settings("kube-apiserver");
+        let volumes = settings["extraVolumes"].as_array().into_iter().flatten();
+        let mut mounts = volumes.filter_map(|volume| volume["mountPath"].as_str());
+        (!mounts.any(|mount| file.starts_with(mount))).then(|| {
+            format!(
+                "\"command failed\" err=\"connectionInfo.kubeConfigFile: error loading file: stat {file}: no such file or directory\"\n"
+            )
+        })
+    }
+
+    fn audit_error(&self) -> Option<String> {
         let policy = self
             .document(AUDIT_POLICY)
             .and_then(|document| document.get("configuration"));
         let policy = policy.or_else(|| self.at(&["cluster", "apiServer", "auditPolicy"]));
-        let rules = policy
-            .filter(|_| component == "kube-apiserver")?
-            .get("rules")?
-            .as_array()?;
+        let rules = policy?.get("rules")?.as_array()?;
         let levels = rules
             .iter()
             .map(|rule| rule["level"].as_str().unwrap_or_default());

@@ -9,7 +9,6 @@ use crate::nodes::runtime::Runtime;
 use crate::nodes::state::{Node, State};
 
 const CONTROL_PLANE: &str = "node-role.kubernetes.io/control-plane";
-const NO_LOAD_BALANCER: &str = "node.kubernetes.io/exclude-from-external-load-balancers";
 const NO_CNI: &str = "container runtime network not ready: NetworkReady=false \
                       reason:NetworkPluginNotReady message:Network plugin returns error: cni \
                       plugin not initialized";
@@ -82,7 +81,6 @@ fn registration(node: &Node, config: &MachineConfig) -> NodeRegistration {
     }
     if is_control_plane {
         labels.insert(CONTROL_PLANE.to_owned(), String::new());
-        labels.entry(NO_LOAD_BALANCER.to_owned()).or_default();
         if !config.schedules_on_control_planes()
             && !taints.iter().any(|(key, _, _)| key == CONTROL_PLANE)
         {

@@ -56,6 +56,7 @@ pub(crate) fn validate(config: &ClusterModel, diagnostics: &mut Diagnostics) {
     check_overlap(config, None, diagnostics);
     check_images(config, diagnostics);
     super::listed_config::validate(config, diagnostics);
+    super::config_contract::validate(config, diagnostics);
     super::keys::validate(config, diagnostics);
     super::pool_versions::validate(config, diagnostics);
     super::groups::validate_pools(config, diagnostics);
@@ -376,6 +377,7 @@ pub(super) fn check_update(
     if is_changed(&prior.talos_version, &plan.talos_version) {
         errors.extend(check_talos_upgrade(prior, plan));
     }
+    errors.extend(super::config_contract::check_update(prior, plan));
     errors.extend(check_kubernetes_upgrade(prior, plan).err());
     errors.extend(check_public_endpoint(prior, plan).err());
     if let (Some(before), Some(after)) = (prior.control_plane.known(), plan.control_plane.known()) {

@@ -75,6 +75,7 @@ pub(super) async fn check_store(
 /// while the snapshot is.
 pub(super) async fn plan_restore(
     cx: &PlanContext<ProviderData>,
+    config: &ClusterModel,
     plan: &mut ClusterModel,
     errors: &mut Diagnostics,
 ) {
@@ -82,7 +83,7 @@ pub(super) async fn plan_restore(
         Ok(Some(restore)) => {
             errors.extend(restore::check_plan(&restore, plan));
             warn_about_snapshot(cx, &restore, plan);
-            plan.config_contract = restore::config_contract(Some(&restore), plan);
+            super::config_contract::plan_new(config, restore.config_contract(), plan, errors);
         }
         Ok(None) => {}
         Err(error) => errors.push(error),

@@ -13,6 +13,7 @@ mod cloud;
 mod cloud_id;
 pub(super) mod config;
 mod config_changes;
+mod config_contract;
 mod config_effects;
 mod context;
 pub(super) mod credentials;
@@ -80,12 +81,10 @@ pub(super) async fn create(
     plan: &mut ClusterModel,
 ) -> Result<ReplacementKey, Diagnostics> {
     plan.status = ownership::READY.into();
-    // A restored cluster keeps the contract of the old one.
-    let contract = plan
-        .canonical_talos_version()
-        .filter(|_| plan.restore_from.is_null());
-    plan.config_contract = super::adoption::config_contract(plan)
-        .unwrap_or_else(|| contract.map_or_else(Value::unknown, Value::from));
+    let mut errors = Diagnostics::new();
+    let restored = (!plan.restore_from.is_null()).then(Value::unknown);
+    let existing = super::adoption::config_contract(plan).or(restored);
+    config_contract::plan_new(config, existing, plan, &mut errors);
     plan.drift = Value::Known(Vec::new());
     plan.rollout = Rollout::empty(&Value::Null).into();
     plan.tags_all = cx.provider_data.tags_all(&plan.tags);
@@ -100,7 +99,6 @@ pub(super) async fn create(
     let cloud = region_id.as_ref().map(|it| it.cloud_region.provider_type);
     plan_extensions(cx, cloud, None, config, plan).await?;
     let nodes = desired_nodes(plan);
-    let mut errors = Diagnostics::new();
     let (mut is_private, mut connection) = (false, None);
     if let Some(region_id) = &region_id {
         let cloud_region = &region_id.cloud_region;
@@ -120,7 +118,7 @@ pub(super) async fn create(
     }
     if let Some(connection) = &connection {
         plan.account_id = connection.account_id.as_str().into();
-        etcd_snapshots::plan_restore(cx, plan, &mut errors).await;
+        etcd_snapshots::plan_restore(cx, config, plan, &mut errors).await;
     }
     errors.extend(secrets::check_generation_of_user(plan).err());
     plan.nodes = nodes
