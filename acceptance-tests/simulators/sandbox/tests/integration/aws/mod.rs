@@ -254,6 +254,12 @@ cases! { buckets {
         a_new_role_becomes_visible_after_a_delay;
 }}
 
+cases! { answers {
+    prompt:
+        reads_of_the_account_fit_the_models
+        quotas_fit_the_model;
+}}
+
 #[test]
 fn every_python_case_has_a_test() {
     let modules = [
@@ -267,6 +273,7 @@ fn every_python_case_has_a_test() {
         ("oidc", oidc::NAMES),
         ("dns", dns::NAMES),
         ("buckets", buckets::NAMES),
+        ("answers", answers::NAMES),
     ];
     for (module, names) in modules {
         let text =

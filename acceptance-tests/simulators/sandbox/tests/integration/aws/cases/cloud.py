@@ -7,6 +7,10 @@ import boto3
 from botocore.config import Config
 from botocore.exceptions import ClientError
 
+import models
+
+boto3.DEFAULT_SESSION.events.register("after-call", models.check)
+
 #: Without retries and client-side validation, a case sees the first answer.
 ONCE = Config(retries={"total_max_attempts": 1}, read_timeout=20, parameter_validation=False)
 #: Differs between cases that share a sandbox.
