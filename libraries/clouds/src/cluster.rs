@@ -7,9 +7,9 @@ use clouds_macros::async_trait;
 use ipnet::Ipv4Net;
 
 use crate::{
-    ApplyContext, FirewallRules, IntegrationSpec, IntegrationState, Machine, MachineCopy,
-    MachineRole, MachineStatus, OwnershipId, RegionState, Result, RootDisk, Scope, TokenIssuer,
-    VolumePolicy,
+    AnchorResource, ApplyContext, FirewallRules, IntegrationSpec, IntegrationState, Machine,
+    MachineCopy, MachineRole, MachineStatus, OwnershipId, RegionState, Result, RootDisk, Scope,
+    TokenIssuer, VolumePolicy,
 };
 
 /// Manages the objects of a cluster other than its machines.
@@ -24,6 +24,12 @@ pub trait ClusterApi: Send + Sync {
 
     /// Returns the cluster with this anchor, or `None`.
     async fn read_cluster(&self, anchor_id: &str) -> Result<Option<ClusterState>>;
+
+    /// Returns [`ClusterState::api_address`] without a call that the outage of a zone can fail.
+    /// `None` without a load balancer, and on clouds whose machines have no API of their own.
+    async fn api_address(&self, _anchor: &AnchorResource) -> Result<Option<String>> {
+        Ok(None)
+    }
 
     /// Returns the differences from `spec` that [`ClusterState::drift`] leaves out, one sentence
     /// each. They take calls and permissions that only a refresh needs.

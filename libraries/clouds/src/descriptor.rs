@@ -32,6 +32,8 @@ pub struct Descriptor {
     pub missing_families: &'static [(&'static str, &'static [&'static str])],
     /// Types of root disks. The first is the default.
     pub disk_types: &'static [&'static str],
+    /// Returns whether a machine type can boot from a type of disk.
+    pub boots_from: fn(machine_type: &str, disk_type: &str) -> bool,
     /// Returns the region in the ID of an encryption key, if the key works only there.
     pub key_region: fn(&str) -> Option<&str>,
     /// Region through which its DNS service is called, if regions on other clouds can have their

@@ -88,7 +88,7 @@ pub use machine::{
 };
 pub use objects::{Bucket, Download, ObjectApi, StoredObject, Upload};
 pub use project::ProjectApi;
-pub use quota::{Demand, MachineDemand, Need, Quota, QuotaApi, QuotaTotals};
+pub use quota::{ConsumedQuotas, Demand, MachineDemand, Need, Quota, QuotaApi, QuotaTotals};
 pub use region::{
     BalancerSizing, ExistingNetwork, ExistingNetworkApi, IngressState, NetworkCheck,
     NetworkProblem, NetworkSpec, RegionApi, RegionSpec, RegionState, Subnet, Topology,

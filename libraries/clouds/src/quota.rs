@@ -12,11 +12,29 @@ use crate::{CloudRegion, Pricing, ProviderType, Result};
 #[async_trait]
 pub trait QuotaApi: Send + Sync {
     /// Returns each quota that the demand counts towards, if the cloud reports it.
-    async fn consumed_quotas(&self, demand: &Demand) -> Result<Vec<Quota>>;
+    async fn consumed_quotas(&self, demand: &Demand) -> Result<ConsumedQuotas>;
 
     /// Returns the account's quota of rules for one firewall. `None` if the cloud does not report
     /// it.
     async fn firewall_rule_quota(&self) -> Result<Option<usize>>;
+}
+
+/// The quotas that a demand counts towards.
+#[derive(Debug, Default)]
+pub struct ConsumedQuotas {
+    /// Those that the cloud has reported.
+    pub quotas: Vec<Quota>,
+    /// For each quota that the cloud has but could not report, its name and the reason.
+    pub unchecked: Vec<String>,
+}
+
+impl FromIterator<Quota> for ConsumedQuotas {
+    fn from_iter<I: IntoIterator<Item = Quota>>(quotas: I) -> Self {
+        Self {
+            quotas: quotas.into_iter().collect(),
+            unchecked: Vec::new(),
+        }
+    }
 }
 
 /// What a configuration adds to a cloud region.

@@ -43,7 +43,8 @@ pub trait SecretApi: Send + Sync {
     ) -> Result<Option<String>>;
 
     /// Makes the cloud keep copies of a secret in these regions, in addition to those that have
-    /// one. With `replaces`, a copy takes the place of another secret with its name.
+    /// one. With `replaces`, a copy takes the place of another secret with its name. Waits for
+    /// the copies, and fails if the cloud cannot write one.
     async fn replicate_secret(&self, name: &str, regions: &[String], replaces: bool) -> Result<()>;
 
     /// Makes this region's copy of a secret independent and writable, if its original is in one of

@@ -1,6 +1,6 @@
 //! S3 buckets: finding, creating, tagging and deleting them.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use aws_sdk_s3::Client;
 use aws_sdk_s3::types::{
@@ -9,6 +9,7 @@ use aws_sdk_s3::types::{
 };
 use clouds::{Error, Result};
 
+use super::caches::TagWrite;
 use super::call::{Api, CONSISTENCY_TIMEOUT, Poll};
 use super::client::Aws;
 use super::inventory::pages;
@@ -105,7 +106,9 @@ pub(crate) async fn update_tags(
     set: &Tags,
     removed: &[&str],
 ) -> Result<()> {
-    let _lock = aws.caches().bucket_tags_lock.lock().await;
+    let mut writes = aws.caches().bucket_tags.lock().await;
+    let writes = writes.entry(bucket.to_owned()).or_default();
+    writes.retain(|write| write.at.elapsed() < CONSISTENCY_TIMEOUT);
     // Managed buckets always have tags. S3 may not show them for a while, and writing the set back
     // would then delete them (hashicorp/terraform-provider-aws#13008).
     let mut poll = Poll::new(CONSISTENCY_TIMEOUT, Duration::from_secs(2));
@@ -118,14 +121,26 @@ pub(crate) async fn update_tags(
             }
         }
     };
-    let mut all = before.clone();
-    all.retain(|key, _| !removed.contains(&key.as_str()));
-    all.extend(set.clone());
-    if all == before {
-        Ok(())
-    } else {
-        put_tags(aws, region, bucket, &all).await
+    // S3 can return an older set after a newer one. An apply sets several tags in a row, and to
+    // write such a set back would drop the last of them, for example the deletion protection.
+    let was_replaced = writes.iter().any(|write| write.before == before);
+    let newest = writes
+        .last()
+        .filter(|write| was_replaced && write.after != before);
+    let is_stale = newest.is_some();
+    let before = newest.map_or(before, |write| write.after.clone());
+    let mut after = before.clone();
+    after.retain(|key, _| !removed.contains(&key.as_str()));
+    after.extend(set.clone());
+    // If the read was right after all, another process has undone the last write.
+    if after != before || is_stale {
+        put_tags(aws, region, bucket, &after).await?;
     }
+    if after != before {
+        let at = Instant::now();
+        writes.push(TagWrite { before, after, at });
+    }
+    Ok(())
 }
 
 async fn put_tags(aws: &Aws, region: &str, bucket: &str, all: &Tags) -> Result<()> {
@@ -175,6 +190,8 @@ pub(crate) async fn ensure(aws: &Aws, region: &str, bucket: &str, wanted: &Tags)
     if let Some(existing) = tags(aws, region, bucket).await? {
         return Ok(existing);
     }
+    // An earlier bucket can have had this name.
+    aws.caches().bucket_tags.lock().await.remove(bucket);
     let mut configuration = CreateBucketConfiguration::builder().set_tags(Some(tags::s3(wanted)));
     if region != DEFAULT_REGION {
         configuration = configuration.location_constraint(BucketLocationConstraint::from(region));

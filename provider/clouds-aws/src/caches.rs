@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
-use std::time::SystemTime;
+use std::time::{Instant, SystemTime};
 
 use aws_sdk_ec2::types::{Instance, InternetGateway, RouteTable, SecurityGroup, Subnet, Vpc};
 use aws_sdk_elasticloadbalancingv2::types::{LoadBalancer, TargetGroup};
@@ -12,6 +12,13 @@ use clouds::{MachineType, Quota};
 use tokio::sync::{Mutex, OnceCell};
 
 use super::concurrency::Api;
+
+/// A write of all tags of a bucket.
+pub(crate) struct TagWrite {
+    pub(crate) before: Tags,
+    pub(crate) after: Tags,
+    pub(crate) at: Instant,
+}
 
 /// Owner of the credentials.
 #[derive(Clone, Debug)]
@@ -29,8 +36,8 @@ pub(crate) struct Caches {
     pub(crate) machine_types: Mutex<HashMap<String, Option<MachineType>>>,
     /// Root device names by image ID.
     pub(crate) root_devices: Mutex<HashMap<String, String>>,
-    /// Held while the tags of a bucket are read and written back.
-    pub(crate) bucket_tags_lock: Mutex<()>,
+    /// The recent writes of tags, by bucket. Held while tags are read and written back.
+    pub(crate) bucket_tags: Mutex<HashMap<String, Vec<TagWrite>>>,
     /// Locks by image name. Each is held while the image is uploaded.
     pub(crate) disk_image_locks: Mutex<HashMap<String, Arc<Mutex<()>>>>,
     /// ARNs of load balancers and target groups that have the provider's tags. No other object ever

@@ -56,10 +56,10 @@ use clouds::aws::AwsSettings;
 use clouds::{
     AnchorApi, AnchorResource, AnchorTag, ApplyContext, BackupApi, BackupSpec, BackupState, Bucket,
     Cloud, CloudRegion, ClusterApi, ClusterImport, ClusterRef, ClusterSpec, ClusterState,
-    ContainerHostApi, Demand, DiskImageApi, DiskImageSource, DiskImageSpec, DnsApi, DnsSpec,
-    DnsState, ExistingNetwork, ExistingNetworkApi, ExternalDnsApi, ExternalRecords, GroupApi,
-    HomeApi, Image, IntegrationApi, LateIntegrationApi, Machine, MachineApi, MachineSpec,
-    MachineType, NetworkCheck, ObjectApi, OwnershipId, Quota, QuotaApi, RegionApi, RegionSpec,
+    ConsumedQuotas, ContainerHostApi, Demand, DiskImageApi, DiskImageSource, DiskImageSpec, DnsApi,
+    DnsSpec, DnsState, ExistingNetwork, ExistingNetworkApi, ExternalDnsApi, ExternalRecords,
+    GroupApi, HomeApi, Image, IntegrationApi, LateIntegrationApi, Machine, MachineApi, MachineSpec,
+    MachineType, NetworkCheck, ObjectApi, OwnershipId, QuotaApi, RegionApi, RegionSpec,
     RegionState, ResourceKind, Result, RootDisk, RootDiskApi, SecretApi, StatusCheckApi,
     TargetHealth, TokenIssuer, TokenIssuerApi, TokenIssuerSpec, Topology, UserDataApi,
     UserDataTooLarge, Volume, VolumePolicy,
@@ -240,6 +240,10 @@ impl ClusterApi for Aws {
 
     async fn read_cluster(&self, anchor_id: &str) -> Result<Option<ClusterState>> {
         cluster::read(self, anchor_id, CACHED).await
+    }
+
+    async fn api_address(&self, anchor: &AnchorResource) -> Result<Option<String>> {
+        cluster::api_address(self, anchor).await
     }
 
     async fn cluster_drift(
@@ -469,22 +473,8 @@ impl StatusCheckApi for Aws {
 
 #[async_trait]
 impl QuotaApi for Aws {
-    async fn consumed_quotas(&self, demand: &Demand) -> Result<Vec<Quota>> {
-        let mut quotas = cluster::quota::of_machines(self, demand).await?;
-        quotas.extend(cluster::free_plan::quota(self, demand).await?);
-        quotas.extend(cluster::quota::of_storage(self, demand).await?);
-        let balancers = demand.public_balancers + demand.internal_balancers;
-        if balancers > 0 {
-            quotas.extend(cluster::quota::of_balancers(self, balancers).await?);
-        }
-        if demand.networks > 0 {
-            let used = self.networks().await?;
-            quotas.extend(cluster::quota::of_networks(self, &used, demand.networks).await?);
-        }
-        if demand.nat_zones > 0 {
-            quotas.extend(region::address_quota(self, demand.nat_zones).await?);
-        }
-        Ok(quotas)
+    async fn consumed_quotas(&self, demand: &Demand) -> Result<ConsumedQuotas> {
+        cluster::quota::consumed(self, demand).await
     }
 
     async fn firewall_rule_quota(&self) -> Result<Option<usize>> {

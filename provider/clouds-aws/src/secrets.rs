@@ -1,19 +1,24 @@
 //! Secrets in AWS Secrets Manager.
 
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
-use aws_sdk_secretsmanager::types::{Filter, FilterNameStringType, ReplicaRegionType};
-use clouds::{Result, SecretApi, StoredSecret};
+use aws_sdk_secretsmanager::types::{
+    Filter, FilterNameStringType, ReplicaRegionType, ReplicationStatusType, StatusType,
+};
+use clouds::{Error, Result, SecretApi, StoredSecret};
 use clouds_macros::async_trait;
 use zeroize::Zeroizing;
 
-use crate::call::{Api, random_token};
+use crate::call::{Api, Poll, random_token};
 use crate::client::Aws;
 use crate::inventory::pages;
 
 const CURRENT: &str = "AWSCURRENT";
 /// Label of the last version that was added. Without a label, it would become current at once.
 const PROPOSED: &str = "INFERADB_PROPOSED";
+const REPLICATE: &str = "secretsmanager:ReplicateSecretToRegions";
+/// A copy usually takes seconds.
+const REPLICATION_TIMEOUT: Duration = Duration::from_mins(1);
 
 struct Version {
     id: Option<String>,
@@ -42,6 +47,51 @@ async fn current(aws: &Aws, name: &str) -> Result<Option<Version>> {
         Err(failure) if failure.is(&["ResourceNotFoundException"]) => Ok(None),
         Err(failure) => Err(failure.into()),
     }
+}
+
+async fn replicas(aws: &Aws, name: &str) -> Result<Vec<ReplicationStatusType>> {
+    let client = &aws.clients().secrets_manager;
+    let secret = aws
+        .call(
+            Api::SecretsManager,
+            "secretsmanager:DescribeSecret",
+            describe(name),
+        )
+        .retry_codes(&["ResourceNotFoundException"])
+        .send(|| client.describe_secret().secret_id(name).send())
+        .await?;
+    Ok(secret.replication_status.unwrap_or_default())
+}
+
+fn replica_in<'r>(
+    replicas: &'r [ReplicationStatusType],
+    region: &str,
+) -> Option<&'r ReplicationStatusType> {
+    replicas
+        .iter()
+        .rfind(|replica| replica.region() == Some(region))
+}
+
+/// Returns whether a region has the current value. AWS reports a replica that it cannot write
+/// inside a successful response, and the region then keeps serving whatever it had.
+fn is_in_sync(replicas: &[ReplicationStatusType], name: &str, region: &str) -> Result<bool> {
+    let Some(replica) = replica_in(replicas, region) else {
+        return Ok(false);
+    };
+    if replica.status() != Some(&StatusType::Failed) {
+        return Ok(replica.status() == Some(&StatusType::InSync));
+    }
+    let reason = replica.status_message().unwrap_or("AWS gives no reason");
+    Err(Error::Failed {
+        operation: REPLICATE,
+        object: format!("the copy of secret `{name}` in `{region}`"),
+        message: format!(
+            "{}. If that region has an outdated secret with this name, delete it with `aws \
+             secretsmanager delete-secret --region {region} --secret-id {name} \
+             --force-delete-without-recovery`. Then run the command again",
+            reason.trim_end_matches('.')
+        ),
+    })
 }
 
 #[async_trait]
@@ -171,42 +221,38 @@ impl SecretApi for Aws {
 
     async fn replicate_secret(&self, name: &str, regions: &[String], replaces: bool) -> Result<()> {
         let client = &self.clients().secrets_manager;
-        let secret = self
-            .call(
-                Api::SecretsManager,
-                "secretsmanager:DescribeSecret",
-                describe(name),
-            )
-            .retry_codes(&["ResourceNotFoundException"])
-            .send(|| client.describe_secret().secret_id(name).send())
-            .await?;
-        let has_copy = |region: &&String| {
-            secret
-                .replication_status()
-                .iter()
-                .any(|copy| copy.region() == Some(region))
-        };
+        let mut current = replicas(self, name).await?;
+        // AWS never retries a failed replica by itself.
         let missing: Vec<_> = regions
             .iter()
-            .filter(|region| !has_copy(region))
-            .map(|it| ReplicaRegionType::builder().region(it).build())
+            .filter(|region| {
+                replica_in(&current, region)
+                    .is_none_or(|replica| replica.status() == Some(&StatusType::Failed))
+            })
+            .map(|region| ReplicaRegionType::builder().region(region).build())
             .collect();
         if !missing.is_empty() {
-            self.call(
-                Api::SecretsManager,
-                "secretsmanager:ReplicateSecretToRegions",
-                describe(name),
-            )
-            .not_idempotent()
-            .send(|| {
-                client
-                    .replicate_secret_to_regions()
-                    .secret_id(name)
-                    .set_add_replica_regions(Some(missing.clone()))
-                    .force_overwrite_replica_secret(replaces)
-                    .send()
-            })
-            .await?;
+            let started = self
+                .call(Api::SecretsManager, REPLICATE, describe(name))
+                .not_idempotent()
+                .send(|| {
+                    client
+                        .replicate_secret_to_regions()
+                        .secret_id(name)
+                        .set_add_replica_regions(Some(missing.clone()))
+                        .force_overwrite_replica_secret(replaces)
+                        .send()
+                })
+                .await?;
+            current = started.replication_status.unwrap_or_default();
+        }
+        let mut poll = Poll::new(REPLICATION_TIMEOUT, Duration::from_secs(2));
+        for region in regions {
+            while !is_in_sync(&current, name, region)? {
+                let object = format!("the copy of secret `{name}` in `{region}`");
+                poll.pause_or_timeout(&object, "in sync").await?;
+                current = replicas(self, name).await?;
+            }
         }
         Ok(())
     }

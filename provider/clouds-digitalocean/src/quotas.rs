@@ -1,6 +1,6 @@
 //! The limits of a team.
 
-use clouds::{Demand, Need, Quota, QuotaApi, Result};
+use clouds::{ConsumedQuotas, Demand, Need, Quota, QuotaApi, Result};
 use clouds_macros::async_trait;
 use serde_json::Value as Json;
 
@@ -10,7 +10,7 @@ use crate::client::{DigitalOcean, read_account};
 
 #[async_trait]
 impl QuotaApi for DigitalOcean {
-    async fn consumed_quotas(&self, demand: &Demand) -> Result<Vec<Quota>> {
+    async fn consumed_quotas(&self, demand: &Demand) -> Result<ConsumedQuotas> {
         let mut droplets = Need::default();
         for machines in &demand.machines {
             droplets.add_machines(machines, 1);

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use clouds::{Demand, MachineApi, MachineDemand, Need, Pricing, Quota, QuotaApi, Result};
+use clouds::{
+    ConsumedQuotas, Demand, MachineApi, MachineDemand, Need, Pricing, Quota, QuotaApi, Result,
+};
 use clouds_macros::async_trait;
 use http::Method;
 use serde_json::Value;
@@ -90,7 +92,7 @@ fn amount(value: &Value) -> Option<u64> {
 
 #[async_trait]
 impl QuotaApi for Gcp {
-    async fn consumed_quotas(&self, demand: &Demand) -> Result<Vec<Quota>> {
+    async fn consumed_quotas(&self, demand: &Demand) -> Result<ConsumedQuotas> {
         let (mut region, mut project) =
             tokio::try_join!(Quotas::read(self, false), Quotas::read(self, true))?;
         for machines in &demand.machines {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use clouds::{Cloud, Demand, Quota, QuotaApi};
+use clouds::{Cloud, ConsumedQuotas, Demand, Quota, QuotaApi};
 use tf_provider::{Diagnostic, PlanContext};
 
 use crate::provider_data::ProviderData;
@@ -23,14 +23,16 @@ pub(crate) async fn warn(
         Ok(read) => read.map_err(|error| error.to_string()),
         Err(_) => Err("The cloud does not respond".to_owned()),
     };
-    let quotas = match read {
-        Ok(quotas) => quotas,
-        Err(cause) => {
-            let summary = format!("Cannot check the quotas for {subject}");
-            let detail = format!("{cause}.\n\nCheck them yourself before you apply.");
-            return cx.warn(Diagnostic::warning(summary).detail(detail));
-        }
-    };
+    let ConsumedQuotas { quotas, unchecked } = read.unwrap_or_else(|cause| ConsumedQuotas {
+        quotas: Vec::new(),
+        unchecked: vec![cause],
+    });
+    if !unchecked.is_empty() {
+        let summary = format!("Cannot check the quotas for {subject}");
+        let causes = unchecked.join(".\n");
+        let detail = format!("{causes}.\n\nCheck them yourself before you apply.");
+        cx.warn(Diagnostic::warning(summary).detail(detail));
+    }
     let region = cloud.cloud_region();
     let lines: Vec<String> = quotas
         .into_iter()
@@ -53,17 +55,17 @@ async fn net_needs(
     api: &dyn QuotaApi,
     demand: &Demand,
     released: &Demand,
-) -> clouds::Result<Vec<Quota>> {
-    let mut quotas = api.consumed_quotas(demand).await?;
+) -> clouds::Result<ConsumedQuotas> {
+    let mut consumed = api.consumed_quotas(demand).await?;
     if released.machines.is_empty() {
-        return Ok(quotas);
+        return Ok(consumed);
     }
-    for freed in api.consumed_quotas(released).await? {
-        for quota in &mut quotas {
+    for freed in api.consumed_quotas(released).await?.quotas {
+        for quota in &mut consumed.quotas {
             if quota.name == freed.name && quota.is_global == freed.is_global {
                 quota.need.needed = quota.need.needed.saturating_sub(freed.need.needed);
             }
         }
     }
-    Ok(quotas)
+    Ok(consumed)
 }

@@ -23,7 +23,7 @@ mod services;
 mod state;
 mod wire;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::SystemTime;
@@ -126,6 +126,21 @@ impl Aws {
     /// default.
     pub fn report_rule_quota(&self, quota: usize) {
         self.cloud.state().rule_quota = Some(quota);
+    }
+
+    /// Fails EC2's API for the instances of a zone, which keep running. `None` ends the outage.
+    pub fn set_unavailable_zone(&self, zone: Option<&str>) {
+        self.cloud.state().unavailable_zone = zone.map(str::to_owned);
+    }
+
+    /// Lists this many addresses of load balancers among the Elastic IP addresses.
+    pub fn set_managed_addresses(&self, count: usize) {
+        self.cloud.state().managed_addresses = count;
+    }
+
+    /// Makes the second read of a bucket's tags after each write return the tags before it.
+    pub fn return_older_bucket_tags(&self) {
+        self.cloud.state().older_tags = Some(HashMap::new());
     }
 
     /// Lets the account report the free plan. EC2 does not enforce it.

@@ -45,7 +45,7 @@ pub(crate) async fn execute(
     };
     let _writing = writing.filter(|_| !request.is_read());
     if request.service_name == service_quotas::SERVICE && request.action == "GetServiceQuota" {
-        return Ok(service_quotas::get(cloud, &request));
+        return Ok(service_quotas::get(cloud, &request, account));
     }
     if request.service_name == "freetier" && request.action == "GetAccountPlanState" {
         return Ok(service_quotas::plan(cloud, account));

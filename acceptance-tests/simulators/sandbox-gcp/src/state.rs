@@ -46,6 +46,8 @@ pub struct Config {
     pub allows_global_secrets: bool,
     /// A collection of Compute Engine, such as `images`, whose inserts are accepted and then fail.
     pub failing_kind: Option<&'static str>,
+    /// A zone whose part of Compute Engine's API is down. Its instances keep running.
+    pub unavailable_zone: Option<String>,
 }
 
 impl Config {
@@ -79,6 +81,7 @@ impl Default for Config {
             allows_account_keys: true,
             allows_global_secrets: true,
             failing_kind: None,
+            unavailable_zone: None,
         }
     }
 }

@@ -23,7 +23,9 @@ pub(crate) const POOLS: &str = "Spot and autoscaling pools";
 /// Permissions, as `SID ACTION`, that the comparison does not expect in the ledger. Other implied
 /// ones, such as `iam:PassRole` for a new instance, are there: the sandbox records all permissions
 /// that a call needs.
-const NOT_RECORDED: [&str; 3] = [
+const NOT_RECORDED: [&str; 4] = [
+    // Without it, Service Quotas still answers, but has no value.
+    "LoadBalancers elasticloadbalancing:DescribeAccountLimits",
     // Only to take a roll back, as in `a_blocked_roll_can_be_taken_back`.
     "OwnGroups autoscaling:AttachInstances",
     // Auto Scaling creates the role by itself. `explains_why_nodes_cannot_be_launched` shows that

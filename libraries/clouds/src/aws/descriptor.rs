@@ -98,6 +98,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     machine_type_aliases: MACHINE_TYPE_ALIASES,
     missing_families: MISSING_FAMILIES,
     disk_types: DISK_TYPES,
+    boots_from: |_, _| true,
     key_region: super::arn::region,
     dns_region: Some("us-east-1"),
     capabilities: Capabilities {

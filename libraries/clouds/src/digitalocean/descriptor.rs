@@ -34,6 +34,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     // Sizes depend on the team's tier too, so only the API knows them.
     missing_families: &[],
     disk_types: &[],
+    boots_from: |_, _| true,
     key_region: |_| None,
     dns_region: None,
     capabilities: Capabilities {

@@ -41,6 +41,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     machine_type_aliases: MACHINE_TYPE_ALIASES,
     missing_families: &[],
     disk_types: &[],
+    boots_from: |_, _| true,
     key_region: |_| None,
     dns_region: None,
     capabilities: Capabilities {

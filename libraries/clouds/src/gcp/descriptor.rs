@@ -31,6 +31,18 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     // `me-central2` and `northamerica-south1` are unconfirmed. All other regions have E2 and N2.
     missing_families: &[("n2", &["europe-north2"])],
     disk_types: &["pd-balanced", "pd-ssd", "pd-standard", "hyperdisk-balanced"],
+    // Docs, "Machine families resource and comparison guide". Series that have Hyperdisk only on
+    // request, such as N2, are left to the API.
+    boots_from: |machine_type, disk_type| {
+        let series = machine_type.split('-').next().unwrap_or_default();
+        let is_hyperdisk = disk_type.starts_with("hyperdisk");
+        match series {
+            "c2" | "c2d" | "e2" | "t2a" | "t2d" => !is_hyperdisk,
+            "c3" | "c3d" | "g2" | "h3" | "m3" | "z3" => disk_type != "pd-standard",
+            // The fourth generation, such as N4 and C4A, has no Persistent Disk.
+            _ => is_hyperdisk || !series.contains('4'),
+        }
+    },
     // `projects/PROJECT/locations/LOCATION/…`. Locations such as `global` and `us` serve several
     // regions.
     key_region: |key| {

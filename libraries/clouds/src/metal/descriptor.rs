@@ -34,6 +34,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     machine_type_aliases: &[],
     missing_families: &[],
     disk_types: &[],
+    boots_from: |_, _| true,
     key_region: |_| None,
     dns_region: None,
     capabilities: Capabilities {

@@ -5,14 +5,17 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use aws_sdk_ec2::types::{Filter, Instance, InstanceLifecycleType, VolumeType};
 use aws_sdk_elasticloadbalancingv2::types::LoadBalancerTypeEnum;
-use clouds::{Demand, Need, Pricing, Quota, Result};
+use clouds::{ConsumedQuotas, Demand, Error, Need, Pricing, Quota, RegionApi, Result};
 use ipnet::Ipv4Net;
 
+use super::free_plan;
 use super::machine_types::machine_type;
 use crate::call::Api;
 use crate::client::Aws;
 use crate::inventory::{CACHED, pages};
+use crate::region;
 
+const GET_QUOTA: &str = "servicequotas:GetServiceQuota";
 /// Families that start with the letter of a standard one, but have a quota of their own.
 const OTHER_FAMILIES: [&str; 5] = ["dl", "hpc", "inf", "mac", "trn"];
 /// Maximum page size of `DescribeInstances`.
@@ -57,8 +60,42 @@ fn families_of(machine_type: &str) -> Option<Families> {
     })
 }
 
+/// Returns the quotas that a demand counts towards. One without a value does not hide the others.
+pub(crate) async fn consumed(aws: &Aws, demand: &Demand) -> Result<ConsumedQuotas> {
+    let mut consumed = ConsumedQuotas::default();
+    let mut add = |read: Result<Vec<Quota>>| {
+        match read {
+            Ok(quotas) => consumed.quotas.extend(quotas),
+            Err(Error::Failed {
+                operation: GET_QUOTA,
+                object,
+                message,
+            }) => consumed.unchecked.push(format!("{object}: {message}")),
+            Err(error) => return Err(error),
+        }
+        Ok(())
+    };
+    add(of_machines(aws, demand).await)?;
+    add(free_plan::quota(aws, demand).await.map(Vec::from_iter))?;
+    add(of_storage(aws, demand).await)?;
+    let balancers = demand.public_balancers + demand.internal_balancers;
+    if balancers > 0 {
+        add(of_balancers(aws, balancers).await.map(Vec::from_iter))?;
+    }
+    if demand.networks > 0 {
+        let used = aws.networks().await?;
+        let quota = of_networks(aws, &used, demand.networks).await;
+        add(quota.map(Vec::from_iter))?;
+    }
+    if demand.nat_zones > 0 {
+        let quota = region::address_quota(aws, demand.nat_zones).await;
+        add(quota.map(Vec::from_iter))?;
+    }
+    Ok(consumed)
+}
+
 /// Returns the quotas for the virtual CPUs of the machines.
-pub(crate) async fn of_machines(aws: &Aws, demand: &Demand) -> Result<Vec<Quota>> {
+async fn of_machines(aws: &Aws, demand: &Demand) -> Result<Vec<Quota>> {
     let mut needs = BTreeMap::<(Families, Pricing), Need>::new();
     for machines in &demand.machines {
         if let Some(families) = families_of(&machines.machine_type)
@@ -89,7 +126,7 @@ pub(crate) async fn of_machines(aws: &Aws, demand: &Demand) -> Result<Vec<Quota>
 }
 
 /// Returns the quotas for root disks and volumes.
-pub(crate) async fn of_storage(aws: &Aws, demand: &Demand) -> Result<Vec<Quota>> {
+async fn of_storage(aws: &Aws, demand: &Demand) -> Result<Vec<Quota>> {
     let mut quotas = Vec::new();
     for (disk_type, code) in STORAGE_CODES {
         let mut need = Need::default();
@@ -151,7 +188,7 @@ async fn read_storage(aws: &Aws, disk_type: &str, code: &str) -> Result<Option<Q
 }
 
 /// Returns the quota of Network Load Balancers.
-pub(crate) async fn of_balancers(aws: &Aws, needed: u64) -> Result<Option<Quota>> {
+async fn of_balancers(aws: &Aws, needed: u64) -> Result<Option<Quota>> {
     let name = "Network Load Balancers per Region";
     let Some(limit) = value(aws, "elasticloadbalancing", "L-69A177A2", name).await? else {
         return Ok(None);
@@ -170,7 +207,7 @@ pub(crate) async fn of_balancers(aws: &Aws, needed: u64) -> Result<Option<Quota>
 }
 
 /// Returns the quota of VPCs. That of internet gateways follows it.
-pub(crate) async fn of_networks(
+async fn of_networks(
     aws: &Aws,
     existing: &[(String, Ipv4Net)],
     needed: u64,
@@ -235,11 +272,7 @@ async fn value(aws: &Aws, service: &str, code: &str, name: &str) -> Result<Optio
     }
     let client = &aws.clients().service_quotas;
     let response = aws
-        .call(
-            Api::ServiceQuotas,
-            "servicequotas:GetServiceQuota",
-            format!("quota `{name}`"),
-        )
+        .call(Api::ServiceQuotas, GET_QUOTA, format!("quota `{name}`"))
         .send(|| {
             client
                 .get_service_quota()
@@ -253,8 +286,16 @@ async fn value(aws: &Aws, service: &str, code: &str, name: &str) -> Result<Optio
         Err(failure) if failure.is(&["NoSuchResourceException"]) => return Ok(None),
         response => response?,
     };
-    let Some(limit) = response.quota.and_then(|quota| quota.value) else {
-        return Ok(None);
+    let quota = response.quota.as_ref();
+    // Service Quotas asks some services with the caller's permissions. If that fails, its own
+    // response is a success without a value (hashicorp/terraform-provider-aws#19719).
+    let Some(limit) = quota.and_then(|quota| quota.value) else {
+        let reason = quota.and_then(|quota| quota.error_reason()?.error_message());
+        return Err(Error::Failed {
+            operation: GET_QUOTA,
+            object: format!("quota `{name}`"),
+            message: reason.unwrap_or("AWS reports no value").to_owned(),
+        });
     };
     #[allow(
         clippy::cast_possible_truncation,

@@ -8,6 +8,7 @@ use super::api::{KUBERNETES_API_PORT, PORTS, TALOS_API_PORT, balancer_name, targ
 use super::firewall::{extra_rules, is_ingress};
 use super::instances;
 use crate::client::Aws;
+use crate::inventory::CACHED;
 use crate::security_group;
 use crate::{anchors, integration, load_balancer, naming, tags, token_issuer};
 
@@ -25,6 +26,13 @@ pub(crate) async fn read(aws: &Aws, id: &str, max_age: Duration) -> Result<Optio
         .drift
         .extend(super::groups::drift(aws, &anchor, max_age).await?);
     Ok(Some(state))
+}
+
+/// Returns the name of the API load balancer. Unlike [`describe`], it lists no instances.
+pub(crate) async fn api_address(aws: &Aws, anchor: &AnchorResource) -> Result<Option<String>> {
+    let name = balancer_name(anchor);
+    let balancer = load_balancer::by_name(aws, anchors::vpc_id(anchor), &name, CACHED).await?;
+    Ok(balancer.and_then(|balancer| balancer.dns_name))
 }
 
 /// Returns the state of a cluster whose anchor is known.

@@ -137,11 +137,14 @@ pub(crate) async fn address_quota(aws: &Aws, needed: u64) -> Result<Option<Quota
             .parse::<u64>()
             .ok()
     });
+    // The addresses that services manage, such as those of load balancers, do not count.
+    let own = used.addresses().iter();
+    let own = own.filter(|address| address.service_managed.is_none());
     Ok(quota.map(|limit| Quota {
         name: "EC2-VPC Elastic IPs".to_owned(),
         is_global: false,
         limit,
-        used: used.addresses().len() as u64,
+        used: own.count() as u64,
         need: Need::of(needed),
     }))
 }

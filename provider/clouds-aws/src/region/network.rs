@@ -18,16 +18,22 @@ use crate::{anchors, naming, tags};
 /// Default number of zones.
 const DEFAULT_ZONES: usize = 3;
 
-/// Lists the available zones without Local Zones and Wavelength Zones, sorted.
+/// Lists the zones without Local Zones and Wavelength Zones, sorted.
 pub(crate) async fn zones(aws: &Aws) -> Result<Vec<String>> {
     let client = &aws.clients().ec2;
-    let filter = |name: &str, value: &str| Filter::builder().name(name).values(value).build();
     let answer = aws
         .call(Api::Ec2, "ec2:DescribeAvailabilityZones", "the zones")
         .send(|| {
+            // A zone still exists during an incident, and the regions that use it stay valid.
+            let states = ["available", "information", "impaired"];
             client
                 .describe_availability_zones()
-                .filters(filter("state", "available"))
+                .filters(
+                    Filter::builder()
+                        .name("state")
+                        .set_values(Some(states.map(str::to_owned).into()))
+                        .build(),
+                )
                 .send()
         })
         .await?;

@@ -2,7 +2,10 @@
 
 use std::time::Duration;
 
-use aws_sdk_ec2::types::{AttributeBooleanValue, ResourceType, VpcAttributeName};
+use aws_sdk_ec2::types::{
+    AttributeBooleanValue, ResourceType, VpcAttributeName, VpcCidrBlockAssociation,
+    VpcCidrBlockStateCode,
+};
 use clouds::{
     AnchorResource, ApplyContext, Error, OwnershipId, RegionSpec, RegionState, ResourceKind, Result,
 };
@@ -29,6 +32,7 @@ pub(crate) async fn cidr_blocks(aws: &Aws) -> Result<Vec<(String, Ipv4Net)>> {
         let secondary = vpc
             .cidr_block_association_set()
             .iter()
+            .filter(|part| is_in_use(part))
             .filter_map(|part| part.cidr_block());
         let mut blocks: Vec<Ipv4Net> = vpc
             .cidr_block()
@@ -41,6 +45,14 @@ pub(crate) async fn cidr_blocks(aws: &Aws) -> Result<Vec<(String, Ipv4Net)>> {
         cidr_blocks.extend(blocks.into_iter().map(|block| (id.to_owned(), block)));
     }
     Ok(cidr_blocks)
+}
+
+/// EC2 keeps listing a block for a while after it was removed, or could not be added.
+fn is_in_use(block: &VpcCidrBlockAssociation) -> bool {
+    !matches!(
+        block.cidr_block_state().and_then(|state| state.state()),
+        Some(VpcCidrBlockStateCode::Disassociated | VpcCidrBlockStateCode::Failed)
+    )
 }
 
 /// Returns the VPC to work on: the given one, an existing one of this region, or a new one.

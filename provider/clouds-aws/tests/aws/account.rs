@@ -44,6 +44,10 @@ impl Account {
         }
     }
 
+    pub(crate) fn simulator(&self) -> &sandbox::aws::Aws {
+        self.sandbox.aws()
+    }
+
     /// Returns a CIDR block for a region.
     pub(crate) fn cidr(&self) -> Ipv4Net {
         self.sandbox.vpc_cidr()

@@ -39,12 +39,31 @@ async fn concurrent_changes_of_a_buckets_tags_are_kept() {
     );
     finished.expect("finished");
     protected.expect("protected");
-    let anchor = one
+    let mut anchor = one
         .anchor(ResourceKind::Backup, &spec.name)
         .await
         .unwrap()
         .expect("anchor");
     assert!(anchor.finished && anchor.is_protected(), "{anchor:?}");
+
+    // Each change would write back the tags from before the previous one.
+    account.simulator().return_older_bucket_tags();
+    let keys = ["inferadb.com/a", "inferadb.com/b", "inferadb.com/c"];
+    for key in keys {
+        let value = Some("set".to_owned());
+        let note = AnchorTag::Note { key, value };
+        one.tag_anchor(&anchor, &note).await.expect(key);
+    }
+    // The first of these reads is stale.
+    for _ in 0..2 {
+        let client = account.connect().await;
+        let read = client.anchor(ResourceKind::Backup, &spec.name).await;
+        anchor = read.unwrap().expect("anchor");
+    }
+    assert!(
+        keys.iter().all(|key| anchor.tags.contains_key(*key)),
+        "{anchor:?}"
+    );
     one.delete_backup(&spec.name, &ownership_id, false)
         .await
         .expect("delete");

@@ -16,5 +16,6 @@ mod connection;
 mod fixture;
 mod interrupted_applies;
 mod permissions;
+mod quotas;
 mod region;
 mod secrets;

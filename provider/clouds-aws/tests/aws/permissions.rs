@@ -19,7 +19,9 @@ const MAX_CHARACTERS: usize = 6144;
 /// a role to S3, the key of encrypted objects, and what `CreateLoadBalancer` needs (Elastic Load
 /// Balancing user guide, "Elastic Load Balancing API permissions", and
 /// automat-it/terraform-aws-eks-auxiliary#54).
-const IMPLICIT: [&str; 12] = [
+const IMPLICIT: [&str; 13] = [
+    // Service Quotas calls it as the user.
+    "elasticloadbalancing:DescribeAccountLimits",
     "s3:BypassGovernanceRetention",
     "s3:DeleteObjectVersion",
     "s3:TagResource",

@@ -11,8 +11,8 @@ use std::net::Ipv4Addr;
 use clouds::ResourceKind::Cluster;
 use clouds::tags::Tags;
 use clouds::{
-    ApplyContext, ClusterApi, ClusterImport, ClusterSpec, ClusterState, MachineApi, OwnershipId,
-    RegionState, Result, TargetHealth, VolumePolicy, api_target_drift,
+    AnchorResource, ApplyContext, ClusterApi, ClusterImport, ClusterSpec, ClusterState, MachineApi,
+    OwnershipId, RegionState, Result, TargetHealth, VolumePolicy, api_target_drift,
 };
 use clouds_macros::async_trait;
 
@@ -83,6 +83,15 @@ impl ClusterApi for DigitalOcean {
             return Ok(None);
         };
         describe(self, &anchor).await.map(Some)
+    }
+
+    async fn api_address(&self, anchor: &AnchorResource) -> Result<Option<String>> {
+        let Some(anchor) = anchors::find(self, Cluster, &anchor.id, CACHED).await? else {
+            return Ok(None);
+        };
+        let balancer = Balancer::api(&anchor.vpc, &anchor.data.id);
+        let existing = balancer.find(&self.api, CACHED).await?;
+        Ok(existing.map(|api| api.ip).filter(|ip| !ip.is_empty()))
     }
 
     async fn cluster_drift(

@@ -11,8 +11,8 @@ use std::net::Ipv4Addr;
 use clouds::ResourceKind::{Cluster, Region};
 use clouds::gcp::naming;
 use clouds::{
-    ApplyContext, ClusterApi, ClusterImport, ClusterSpec, ClusterState, OwnershipId, RegionState,
-    Result, TargetHealth, VolumePolicy,
+    AnchorResource, ApplyContext, ClusterApi, ClusterImport, ClusterSpec, ClusterState,
+    OwnershipId, RegionState, Result, TargetHealth, VolumePolicy,
 };
 use clouds_macros::async_trait;
 use futures_util::future::try_join_all;
@@ -128,6 +128,13 @@ impl ClusterApi for Gcp {
             return Ok(None);
         };
         describe(self, &anchor).await.map(Some)
+    }
+
+    async fn api_address(&self, anchor: &AnchorResource) -> Result<Option<String>> {
+        let Some(anchor) = anchors::cached(self, Cluster, &anchor.id).await? else {
+            return Ok(None);
+        };
+        Balancer::api(self, &anchor).read_address().await
     }
 
     async fn cluster_drift(

@@ -6,6 +6,7 @@ use bytes::Bytes;
 use http::{HeaderMap, StatusCode};
 use serde_json::{Value as Json, json};
 
+use super::permissions;
 use crate::cloud::Cloud;
 use crate::wire::request::Request;
 use crate::wire::response::Response;
@@ -21,6 +22,8 @@ const UNLIMITED: usize = 100_000;
 const RULES_CODE: &str = "L-0EA8095F";
 /// Its default, which moto enforces.
 const DEFAULT_RULES: usize = 60;
+/// Service Quotas reads the quotas of load balancers with this permission of the caller.
+const READ_LIMITS: &str = "elasticloadbalancing:DescribeAccountLimits";
 /// Service, code and default (AWS General Reference, "Service endpoints and quotas").
 const DEFAULTS: [(&str, &str, usize); 8] = [
     // VPCs.
@@ -39,7 +42,9 @@ const DEFAULTS: [(&str, &str, usize); 8] = [
 
 /// Returns a quota. The quota of virtual CPUs is two for each allowed instance, as in the errors of
 /// `RunInstances`.
-pub(crate) fn get(cloud: &Cloud, request: &Request) -> Response {
+pub(crate) fn get(cloud: &Cloud, request: &Request, account: &str) -> Response {
+    let policy = cloud.state().policy.clone();
+    let may_read_limits = policy.is_none_or(|policy| permissions::allows(&policy, READ_LIMITS));
     let input: Json = serde_json::from_slice(&request.body).unwrap_or_default();
     let code = input["QuotaCode"].as_str().unwrap_or_default();
     let (status, body) = if input["ServiceCode"] == "ec2" && CODES.contains(&code) {
@@ -56,6 +61,15 @@ pub(crate) fn get(cloud: &Cloud, request: &Request) -> Response {
         (
             StatusCode::OK,
             json!({ "Quota": { "ServiceCode": "vpc", "QuotaCode": code, "Value": value } }),
+        )
+    } else if input["ServiceCode"] == "elasticloadbalancing" && !may_read_limits {
+        // hashicorp/terraform-provider-aws#19719 has a real answer.
+        let (_, message) = permissions::denial("elasticloadbalancing", READ_LIMITS, account);
+        let reason =
+            json!({ "ErrorCode": "DEPENDENCY_ACCESS_DENIED_ERROR", "ErrorMessage": message });
+        (
+            StatusCode::OK,
+            json!({ "Quota": { "ServiceCode": "elasticloadbalancing", "QuotaCode": code, "ErrorReason": reason } }),
         )
     } else if let Some((service, _, value)) = DEFAULTS
         .into_iter()

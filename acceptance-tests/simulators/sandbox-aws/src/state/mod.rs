@@ -101,6 +101,13 @@ pub(crate) struct State {
     pub(crate) instance_quota: Option<usize>,
     /// Rules per security group that Service Quotas reports. `None` for the default.
     pub(crate) rule_quota: Option<usize>,
+    /// The zone whose part of EC2's API is down.
+    pub(crate) unavailable_zone: Option<String>,
+    /// Number of addresses that `DescribeAddresses` lists for load balancers.
+    pub(crate) managed_addresses: usize,
+    /// By bucket, the tags before the last write and the reads since. `None` unless reads of tags go
+    /// back in time.
+    pub(crate) older_tags: Option<HashMap<String, (BTreeMap<String, String>, usize)>>,
     /// Whether the account reports the free plan.
     pub(crate) has_free_plan: bool,
     /// Since when instances fail their status check, by ID.

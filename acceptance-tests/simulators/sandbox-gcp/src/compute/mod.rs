@@ -97,6 +97,13 @@ impl<'a> Call<'a> {
     pub(crate) fn execute(&self, state: &mut State) -> Outcome {
         check_project(self.project)?;
         catalog::check_scope(&self.scope)?;
+        // kubernetes/autoscaler#5853 has real errors of one zone.
+        if let Some(zone) = &state.config.unavailable_zone
+            && self.scope == format!("zones/{zone}")
+        {
+            let message = "Internal error. Please try again or contact Google Support.";
+            return Err(Refusal::new(503, "backendError", message));
+        }
         let key = &format!("{}/{}/{}", self.scope, self.kind, self.name);
         let request = self.request;
         let page =

@@ -1,8 +1,10 @@
 //! Elastic IP addresses: their quota, and NAT gateways that use them.
 
+use sandbox_core::xml::Element;
+
 use crate::cloud::{Cloud, caller};
 use crate::wire::request::Request;
-use crate::wire::response::AwsError;
+use crate::wire::response::{AwsError, Response};
 
 /// Default quota per region (EC2 user guide, "Elastic IP address quota").
 const QUOTA: usize = 5;
@@ -51,4 +53,27 @@ pub(crate) fn is_used(cloud: &Cloud, allocation: &str) -> bool {
         .nat_gateways
         .values()
         .any(|gateway| gateway.allocation == allocation && gateway.has_address(remains))
+}
+
+/// `DescribeAddresses` also lists the addresses that services manage, which have no tags. They do
+/// not count towards the quota (jantman/awslimitchecker#594).
+pub(crate) fn add_managed(cloud: &Cloud, request: &Request, response: Response) -> Response {
+    let count = cloud.state().managed_addresses;
+    let mut parameters = request.parameters.iter();
+    if count == 0 || parameters.any(|(key, _)| key != "Action" && key != "Version") {
+        return response;
+    }
+    let mut tree = response.tree();
+    if let Some(addresses) = tree.child_mut("addressesSet") {
+        for number in 1..=count {
+            addresses.push(
+                Element::new("item")
+                    .leaf("publicIp", &format!("198.51.100.{number}"))
+                    .leaf("allocationId", &format!("eipalloc-{number:017x}"))
+                    .leaf("domain", "vpc")
+                    .leaf("serviceManaged", "alb"),
+            );
+        }
+    }
+    response.replaced(&tree)
 }

@@ -117,6 +117,7 @@ pub(crate) async fn execute(
         .state()
         .regions
         .insert((account.to_owned(), request.region.clone()));
+    zones::check_outage(cloud, request)?;
     tags::check(request)?;
     visibility::check(cloud, request)?;
     if request
@@ -211,10 +212,11 @@ pub(crate) async fn execute(
         }
         _ => {}
     }
-    let response = if request.action == "DescribeRouteTables" {
-        nat_gateways::mark_routes(cloud, response)
-    } else {
-        response
+    let response = match request.action.as_str() {
+        "DescribeAddresses" => addresses::add_managed(cloud, request, response),
+        "DescribeAvailabilityZones" => zones::mark_outage(cloud, request, response),
+        "DescribeRouteTables" => nat_gateways::mark_routes(cloud, response),
+        _ => response,
     };
     if let Some(id) = visibility::note(cloud, request, &response.tree()) {
         ticket.note("ResourceId", id);

@@ -1,5 +1,6 @@
 //! Instance types that zones offer. Each account has its own mapping from zone names to zones.
 
+use http::StatusCode;
 use sandbox_core::xml::Element;
 
 use crate::cloud::{Cloud, caller};
@@ -104,4 +105,49 @@ pub(crate) async fn check_offered(
 /// Whether a zone supports network load balancers.
 pub(crate) fn supports_load_balancers(cloud: &Cloud, zone: &str) -> bool {
     !CONSTRAINED.contains(&swap_zone(cloud, zone))
+}
+
+/// While a zone is disrupted, a call fails if it names an instance in that zone, and
+/// `DescribeInstances` also if it names none (API reference, `DescribeInstances`).
+pub(crate) fn check_outage(cloud: &Cloud, request: &Request) -> Result<(), AwsError> {
+    let state = cloud.state();
+    let zone = state.unavailable_zone.as_ref();
+    let Some(zone) = zone.filter(|zone| zone.starts_with(&request.region)) else {
+        return Ok(());
+    };
+    let mut ids = request.parameters.list("InstanceId");
+    ids.extend(request.parameters.get("InstanceId"));
+    let is_affected = |id: &&str| {
+        let instance = state.instances.get(*id);
+        instance.is_some_and(|instance| instance.zone == *zone)
+    };
+    if ids.iter().any(is_affected) || (ids.is_empty() && request.action == "DescribeInstances") {
+        let message = "The server is overloaded and can't handle the request.";
+        return Err(
+            AwsError::new("Unavailable", message).with_status(StatusCode::SERVICE_UNAVAILABLE)
+        );
+    }
+    Ok(())
+}
+
+/// `DescribeAvailabilityZones`: a disrupted zone is `impaired`.
+pub(crate) fn mark_outage(cloud: &Cloud, request: &Request, response: Response) -> Response {
+    const IMPAIRED: &str = "impaired";
+    let Some(zone) = cloud.state().unavailable_zone.clone() else {
+        return response;
+    };
+    let filters = request.parameters.structures("Filter");
+    let is_wanted = filters.iter().all(|filter| {
+        filter.get("Name") != Some("state") || filter.list("Value").contains(&IMPAIRED)
+    });
+    let mut tree = response.tree();
+    if let Some(zones) = tree.child_mut("availabilityZoneInfo") {
+        zones.retain(|item| is_wanted || item.text_of("zoneName") != zone);
+        for item in zones.elements_mut() {
+            if item.text_of("zoneName") == zone {
+                item.set("zoneState", IMPAIRED);
+            }
+        }
+    }
+    response.replaced(&tree)
 }

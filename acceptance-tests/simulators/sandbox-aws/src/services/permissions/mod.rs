@@ -80,6 +80,11 @@ pub(crate) fn may_create_linked_role(policy: &Json, service: &str) -> bool {
     !policy::allowing_statements(policy, &Permission::linked_role(service)).is_empty()
 }
 
+/// Returns whether a policy allows an action that a service calls as the user.
+pub(crate) fn allows(policy: &Json, action: &str) -> bool {
+    !policy::allowing_statements(policy, &Permission::new(action)).is_empty()
+}
+
 /// Returns the error code and message of a service if `action`, such as `ec2:RunInstances`, is not
 /// allowed.
 pub fn denial(service: &str, action: &str, account: &str) -> (&'static str, String) {

@@ -109,6 +109,8 @@ pub(crate) async fn execute(
             cloud.moto.forward(request, account).await
         }
         "PutBucketReplication" => put_replication(cloud, request, account).await,
+        "PutBucketTagging" => tags::put(cloud, request, account).await,
+        "GetBucketTagging" if let Some(older) = tags::older(cloud, &request.bucket) => Ok(older),
         "CreateMultipartUpload" => uploads::create(cloud, request, account).await,
         "PutPublicAccessBlock" => public::put_block(cloud, request, account).await,
         "GetBucketPolicy" => policy::get(cloud, request, account).await,

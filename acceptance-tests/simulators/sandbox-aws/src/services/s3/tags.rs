@@ -79,6 +79,30 @@ pub(super) async fn set(
         .map(|_| ())
 }
 
+/// `PutBucketTagging`.
+pub(super) async fn put(
+    cloud: &Cloud,
+    request: &Request,
+    account: &str,
+) -> Result<Response, AwsError> {
+    if cloud.state().older_tags.is_some() {
+        let before = of(cloud, caller(request, account), &request.bucket).await;
+        if let Some(older) = &mut cloud.state().older_tags {
+            older.insert(request.bucket.clone(), (before, 0));
+        }
+    }
+    cloud.moto.forward(request, account).await
+}
+
+/// `GetBucketTagging`: a read can go back in time. That is why hashicorp/terraform-provider-aws
+/// waits for several equal reads of a bucket's settings.
+pub(super) fn older(cloud: &Cloud, bucket: &str) -> Option<Response> {
+    let mut state = cloud.state();
+    let (tags, reads) = state.older_tags.as_mut()?.get_mut(bucket)?;
+    *reads += 1;
+    (*reads == 2).then(|| Response::xml(&Element::new("Tagging").node(list("TagSet", tags))))
+}
+
 fn list(name: &str, tags: &BTreeMap<String, String>) -> Element {
     tags.iter().fold(Element::new(name), |list, (key, value)| {
         list.node(Element::new("Tag").leaf("Key", key).leaf("Value", value))
