@@ -16,3 +16,4 @@ mod secrets;
 mod short_lived_credentials;
 mod unstored_patches;
 pub(crate) mod write_only;
+mod zone_outage;

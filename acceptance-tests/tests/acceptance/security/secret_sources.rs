@@ -105,6 +105,29 @@ async fn the_secrets_of_another_cluster_are_never_used(kind: Kind) {
     world.assert_unchanged_since(before);
 }
 
+#[acceptance(digitalocean, slow)]
+async fn the_endpoint_refuses_foreign_secrets_while_the_machines_are_unknown(kind: Kind) {
+    let world = World::start().await;
+    let workspace = world.workspace(kind, &world.two_nodes(STORE));
+    workspace.apply().await.unwrap().succeeds();
+    let foreign = Object::first(&world, "secrets/").await;
+    workspace.destroy().await.unwrap().succeeds();
+    workspace.apply().await.unwrap().succeeds();
+    let secrets = Object::first(&world, "secrets/").await;
+    secrets.replace_with(&world, &foreign);
+    super::zone_outage::fail_a_zone(&world);
+
+    let issue = async |file: &str| command(&workspace, &[file, &world.cluster_id()]).await;
+    for issued in <[_; 2]>::from(tokio::join!(issue("kubeconfig"), issue("talosconfig"))) {
+        assert_eq!((issued.code, issued.stdout.as_str()), (Some(1), ""));
+        assert!(
+            issued.stderr.contains("does not confirm"),
+            "{}",
+            issued.stderr
+        );
+    }
+}
+
 /// Creates a cluster without an encryption key, and moves its secrets to the store with one.
 async fn add_a_key(world: &World, kind: Kind) -> Workspace {
     let mut workspace = world.workspace(kind, &world.two_nodes(""));

@@ -25,10 +25,10 @@ mod state;
 
 pub(crate) use access::existing::ExistingCluster;
 pub(crate) use access::inspection::inspect;
-pub(crate) use access::machines::talos_addresses;
+pub(crate) use access::issuing::{Access, Api};
 pub(crate) use resource::ClusterResource;
 pub(crate) use resource::adoption::draft::write as draft_adoption;
 pub(crate) use resource::conditions::check_health;
 pub(crate) use resource::data_source::ClusterDataSource;
 pub(crate) use spec::admins::ADMIN_GROUP;
-pub(crate) use spec::endpoints::{endpoint, host};
+pub(crate) use spec::endpoints::host;

@@ -3,7 +3,7 @@
 use tf_provider::{EphemeralResource, Lease, Model, OpenResult, ReadContext, Value};
 
 use super::{Issuer, validators};
-use crate::cluster::ADMIN_GROUP;
+use crate::cluster::{ADMIN_GROUP, Api};
 use crate::ids;
 use crate::provider_data::ProviderData;
 use crate::values::{strings, unknown_at_apply};
@@ -58,6 +58,7 @@ impl EphemeralResource for KubeconfigResource {
             &cx.provider_data,
             config.cluster_id.require("cluster_id")?,
             "`cluster_id`",
+            Api::Kubernetes,
         )
         .await?;
         let ttl = super::ttl(&config.ttl)?;

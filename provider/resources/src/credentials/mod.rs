@@ -8,13 +8,11 @@ mod talosconfig;
 mod user;
 mod validators;
 
-use clouds::{MachineRole, MachineStatus};
 use talos::credentials;
-use talos::secrets::SecretsBundle;
 use tf_provider::{Diagnostic, Diagnostics, Value, path};
 use zeroize::Zeroizing;
 
-use crate::cluster::{ExistingCluster, endpoint, host, talos_addresses};
+use crate::cluster::{Access, Api};
 use crate::ids::MemberId;
 use crate::provider_data::ProviderData;
 
@@ -34,8 +32,7 @@ fn ttl(ttl: &Value<String>) -> Result<time::Duration, Diagnostic> {
 
 /// Issues credentials for a cluster.
 pub(crate) struct Issuer {
-    cluster: ExistingCluster,
-    secrets: SecretsBundle,
+    cluster: Access,
 }
 
 /// Credentials for the Kubernetes API.
@@ -49,19 +46,19 @@ pub(crate) struct KubernetesCredentials {
 }
 
 impl Issuer {
-    /// Finds the cluster and reads its secrets. `source` is where the ID comes from, such as ``
-    /// `cluster_id` ``.
+    /// Finds the cluster and reads its secrets, for credentials of one API. `source` is where the
+    /// ID comes from, such as `` `cluster_id` ``.
     pub(crate) async fn open(
         provider: &ProviderData,
         cluster_id: &str,
         source: &str,
+        api: Api,
     ) -> Result<Self, Diagnostics> {
         let id = MemberId::parse(cluster_id)
             .map_err(|error| Diagnostic::error("Invalid cluster ID").detail(error.to_string()))?;
-        let cluster = ExistingCluster::read(provider, id, source).await?;
-        let secrets = cluster.secrets().await?;
+        let cluster = Box::pin(Access::open(provider, id, source, api)).await?;
         tracing::info!(cluster = %cluster.id, "issuing short-lived credentials");
-        Ok(Self { cluster, secrets })
+        Ok(Self { cluster })
     }
 
     /// Returns the name of the cluster, which is also that of its context in a talosconfig.
@@ -76,8 +73,11 @@ impl Issuer {
         groups: &[String],
         ttl: time::Duration,
     ) -> Result<KubernetesCredentials, Diagnostics> {
-        let Self { cluster, secrets } = self;
-        let host = cluster.endpoint().ok_or_else(|| self.no_load_balancer())?;
+        let (cluster, secrets) = (&self.cluster, &self.cluster.secrets);
+        let host = cluster
+            .endpoint
+            .clone()
+            .ok_or_else(|| self.no_load_balancer())?;
         let user = match user {
             Some(user) => user.to_owned(),
             None => user::name(cluster.cloud.as_ref()).await,
@@ -95,8 +95,11 @@ impl Issuer {
 
     /// Returns a kubeconfig that has only the address and the CA of the Kubernetes API.
     pub(crate) fn kubeconfig_without_credentials(&self) -> Result<Zeroizing<String>, Diagnostics> {
-        let Self { cluster, secrets } = self;
-        let host = cluster.endpoint().ok_or_else(|| self.no_load_balancer())?;
+        let (cluster, secrets) = (&self.cluster, &self.cluster.secrets);
+        let host = cluster
+            .endpoint
+            .clone()
+            .ok_or_else(|| self.no_load_balancer())?;
         Ok(credentials::kubeconfig_without_credentials(
             secrets,
             &cluster.id.name,
@@ -104,41 +107,20 @@ impl Issuer {
         ))
     }
 
-    /// Issues a talosconfig. Without an API load balancer, it has the addresses of the
-    /// control-plane nodes.
+    /// Issues a talosconfig.
     pub(crate) fn talosconfig(
         &self,
         roles: &[String],
         ttl: time::Duration,
     ) -> Result<Zeroizing<String>, Diagnostics> {
-        let Self { cluster, secrets } = self;
-        let state = &cluster.state;
-        let endpoints = match (&state.talos_api_address, state.api_address.as_str()) {
-            (Some(address), _) => vec![address.clone()],
-            (None, "") => talos_addresses(&cluster.machines, MachineRole::ControlPlane),
-            (None, address) => vec![host(&endpoint(address)).to_owned()],
-        };
-        // One node, because commands for the whole cluster, such as `talosctl health`, refuse
-        // several.
-        let control_plane = cluster
-            .machines
-            .iter()
-            .filter(|machine| machine.role == MachineRole::ControlPlane);
-        let addressable = control_plane.filter(|machine| machine.private_ip.is_some());
-        let first = addressable
-            .min_by_key(|machine| (machine.status == MachineStatus::Stopped, machine.name()));
-        let nodes = Vec::from_iter(
-            first
-                .and_then(|machine| machine.private_ip)
-                .map(|ip| ip.to_string()),
-        );
+        let (cluster, secrets) = (&self.cluster, &self.cluster.secrets);
         let client = credentials::talos_certificate(secrets, roles, ttl)
             .map_err(|error| self.failed(&error))?;
         Ok(credentials::talosconfig(
             secrets,
             &cluster.id.name,
-            &endpoints,
-            &nodes,
+            &cluster.talos_endpoints,
+            cluster.talos_node.as_slice(),
             &client,
         ))
     }

@@ -4,6 +4,7 @@ use talos::credentials::ADMIN_ROLE;
 use tf_provider::{EphemeralResource, Lease, Model, OpenResult, ReadContext, Value};
 
 use super::{Issuer, validators};
+use crate::cluster::Api;
 use crate::ids;
 use crate::provider_data::ProviderData;
 use crate::values::{strings, unknown_at_apply};
@@ -45,6 +46,7 @@ impl EphemeralResource for TalosconfigResource {
             &cx.provider_data,
             config.cluster_id.require("cluster_id")?,
             "`cluster_id`",
+            Api::Talos,
         )
         .await?;
         let ttl = super::ttl(&config.ttl)?;

@@ -12,7 +12,7 @@ use zeroize::Zeroizing;
 
 use super::config_file::{self, Format};
 use super::{off_runtime, renewal};
-use crate::cluster::ADMIN_GROUP;
+use crate::cluster::{ADMIN_GROUP, Api};
 use crate::credentials::Issuer;
 use crate::provider_data::ProviderData;
 
@@ -49,7 +49,7 @@ impl Context {
         ttl: Duration,
         login: &Login,
     ) -> Result<Self, Diagnostics> {
-        let issuer = Issuer::open(provider, cluster_id, "`CLUSTER_ID`").await?;
+        let issuer = Issuer::open(provider, cluster_id, "`CLUSTER_ID`", Api::Kubernetes).await?;
         let admins = vec![ADMIN_GROUP.to_owned()];
         // Each set of groups has its own context, so that a viewer's certificate does not replace
         // an admin's.
@@ -108,7 +108,7 @@ impl Context {
         ttl: Duration,
         roles: &[String],
     ) -> Result<Self, Diagnostics> {
-        let issuer = Issuer::open(provider, cluster_id, "`CLUSTER_ID`").await?;
+        let issuer = Issuer::open(provider, cluster_id, "`CLUSTER_ID`", Api::Talos).await?;
         let cluster = issuer.cluster_name();
         let admin = [ADMIN_ROLE.to_owned()];
         let (roles, name) = if roles.is_empty() || roles == admin {

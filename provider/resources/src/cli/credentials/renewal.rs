@@ -13,7 +13,7 @@ use time::{Duration, OffsetDateTime};
 use zeroize::Zeroizing;
 
 use super::{cluster_id, config_file, off_runtime};
-use crate::cluster::ADMIN_GROUP;
+use crate::cluster::{ADMIN_GROUP, Api};
 use crate::credentials::{Issuer, KubernetesCredentials, parse_ttl};
 use crate::provider_data::ProviderData;
 
@@ -86,7 +86,7 @@ pub(in crate::cli) async fn credential(
     if let Some(cached) = args.load().await {
         return Ok(cached);
     }
-    let issuer = Issuer::open(provider, &args.cluster_id, "`CLUSTER_ID`").await?;
+    let issuer = Issuer::open(provider, &args.cluster_id, "`CLUSTER_ID`", Api::Kubernetes).await?;
     let credentials = issuer
         .kubernetes(None, &[ADMIN_GROUP.to_owned()], args.ttl)
         .await?;

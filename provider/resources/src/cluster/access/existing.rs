@@ -30,6 +30,63 @@ pub(crate) struct ExportedNode {
     pub(crate) installer: Option<String>,
 }
 
+/// A cluster of which only the anchor is known.
+pub(super) struct FoundCluster {
+    pub(super) id: MemberId,
+    account_id: String,
+    pub(super) anchor: AnchorResource,
+    pub(super) cloud: Arc<dyn Cloud>,
+}
+
+impl FoundCluster {
+    pub(super) async fn find(
+        provider: &ProviderData,
+        id: MemberId,
+        source: &str,
+    ) -> Result<Self, Diagnostics> {
+        provider.check_environment(&id.to_string(), &id.region.environment, source)?;
+        let connection = provider.connection(&id.region.cloud_region).await?;
+        let cloud = connection.cloud;
+        let anchor = ownership::find(&*cloud, ResourceKind::Cluster, &id.region.scope(), &id.name)
+            .await
+            .map_err(|error| unreadable(&id, &error))?
+            .ok_or_else(|| missing_cluster(&id, &connection.account_id))?;
+        Ok(Self {
+            id,
+            account_id: connection.account_id,
+            anchor,
+            cloud,
+        })
+    }
+
+    /// Reads the cluster's other objects and its machines.
+    pub(super) async fn read(&self) -> Result<ExistingCluster, Diagnostics> {
+        let Self {
+            id, anchor, cloud, ..
+        } = self;
+        let (state, machines) =
+            tokio::try_join!(cloud.read_cluster(&anchor.id), cloud.machines(&anchor.id))
+                .map_err(|error| unreadable(id, &error))?;
+        Ok(ExistingCluster {
+            id: id.clone(),
+            account_id: self.account_id.clone(),
+            anchor: anchor.clone(),
+            state: state.ok_or_else(|| missing_cluster(id, &self.account_id))?,
+            machines,
+            cloud: Arc::clone(cloud),
+        })
+    }
+}
+
+fn unreadable(id: &MemberId, error: &clouds::Error) -> Diagnostics {
+    diagnostics::read_error(&format!("Cannot read cluster `{id}`"), error).into()
+}
+
+/// Returns the URL of the Kubernetes API for clients. `address` is that of the load balancer.
+pub(super) fn client_endpoint(anchor: &AnchorResource, address: &str) -> Option<String> {
+    (!address.is_empty()).then(|| endpoint(hostname::read(anchor).unwrap_or(address)))
+}
+
 /// A cluster as its cloud describes it.
 pub(crate) struct ExistingCluster {
     pub(crate) id: MemberId,
@@ -48,35 +105,12 @@ impl ExistingCluster {
         id: MemberId,
         source: &str,
     ) -> Result<Self, Diagnostics> {
-        provider.check_environment(&id.to_string(), &id.region.environment, source)?;
-        let connection = provider.connection(&id.region.cloud_region).await?;
-        let cloud = connection.cloud;
-        let summary = format!("Cannot read cluster `{id}`");
-        let failed =
-            |error: clouds::Error| Diagnostics::from(diagnostics::read_error(&summary, &error));
-        let missing = || missing_cluster(&id, &connection.account_id);
-        let anchor = ownership::find(&*cloud, ResourceKind::Cluster, &id.region.scope(), &id.name)
-            .await
-            .map_err(failed)?;
-        let anchor = anchor.ok_or_else(missing)?;
-        let (state, machines) =
-            tokio::try_join!(cloud.read_cluster(&anchor.id), cloud.machines(&anchor.id))
-                .map_err(failed)?;
-        let state = state.ok_or_else(missing)?;
-        Ok(Self {
-            id,
-            account_id: connection.account_id,
-            anchor,
-            state,
-            machines,
-            cloud,
-        })
+        FoundCluster::find(provider, id, source).await?.read().await
     }
 
     /// Returns the URL of the Kubernetes API for clients, or `None` without a load balancer.
     pub(crate) fn endpoint(&self) -> Option<String> {
-        let address = &self.state.api_address;
-        (!address.is_empty()).then(|| endpoint(hostname::read(&self.anchor).unwrap_or(address)))
+        client_endpoint(&self.anchor, &self.state.api_address)
     }
 
     /// Reads the cluster's secrets.

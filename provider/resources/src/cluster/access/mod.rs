@@ -5,6 +5,7 @@ pub(crate) mod existing;
 pub(crate) mod groups;
 pub(crate) mod hostname;
 pub(crate) mod inspection;
+pub(crate) mod issuing;
 pub(crate) mod keyring;
 pub(crate) mod listed;
 pub(crate) mod machines;
