@@ -393,3 +393,21 @@ async fn programs_use_the_private_address_and_nodes_can_be_inspected(kind: Kind)
     assert!(inspection.files["cloud.txt"].contains(id));
     assert!(inspection.missing[0].starts_with("nodes/control-plane-0: "));
 }
+
+#[acceptance(gcp)]
+async fn a_plan_refuses_a_disk_that_the_machine_cannot_boot_from(kind: Kind) {
+    let world = World::start().await;
+    let with_disk = |disk_type: &str| {
+        world.two_nodes("").with_cluster(|it| {
+            it.control_plane_type = "n4-standard-4".to_owned();
+            it.control_plane_extra = format!("disk_type = {disk_type}");
+        })
+    };
+    let workspace = world.workspace(kind, &with_disk("null"));
+    let plan = workspace.plan().await.unwrap();
+    plan.fails()
+        .says(&["cannot boot from `pd-balanced`", "hyperdisk-balanced"]);
+    let supported = with_disk("\"hyperdisk-balanced\"");
+    workspace.write("main.tf", &supported.hcl()).unwrap();
+    workspace.plan().await.unwrap().has_changes();
+}

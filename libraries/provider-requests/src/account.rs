@@ -101,6 +101,9 @@ pub struct Account {
     pub zone: Option<Zone>,
     /// The quotas that the footprint consumes.
     pub quotas: Vec<Quota>,
+    /// For each such quota that the cloud could not report, its name and the reason.
+    #[serde(default)]
+    pub unchecked_quotas: Vec<String>,
     /// The footprint's machine types that the account cannot use.
     pub missing_machine_types: Vec<String>,
     /// Who can see the user data of nodes with a role for viewing, if the cloud reports it.

@@ -114,6 +114,7 @@ resource "inferadb_cluster" "this" {
   ca_generation                = var.ca_generation
   cert_sans                    = var.cert_sans
   cloud_integration            = var.cloud_integration
+  config_contract              = var.config_contract
   config_patches_wo            = var.config_patches_wo
   credentials_in_state         = var.credentials_in_state
   delete_volumes               = var.delete_volumes

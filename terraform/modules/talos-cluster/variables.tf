@@ -330,6 +330,12 @@ variable "cloud_integration" {
   default     = null
 }
 
+variable "config_contract" {
+  description = "Talos version whose machine config format and defaults the nodes have, such as `v1.13.9`. Defaults to `talos_version` at creation, and never changes. Set it to create a cluster with patches that were written for an earlier version."
+  type        = string
+  default     = null
+}
+
 variable "config_patches_wo" {
   description = "Patches with secrets, such as registry credentials, which Terraform does not store. They are applied after `config_patches`. Each plan compares them with the nodes, so they need no version. To remove them from the nodes, set `[]`."
   type        = list(string)

@@ -261,6 +261,7 @@ impl Deployment {
         account.resources.extend(own.resources);
         Ok(Account {
             quotas: own.quotas,
+            unchecked_quotas: own.unchecked_quotas,
             missing_machine_types: own.missing_machine_types,
             ..account
         })

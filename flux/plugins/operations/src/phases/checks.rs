@@ -81,7 +81,9 @@ pub(crate) async fn run(run: &Run<'_>) -> Result<Checked> {
     }
     needs.check()?;
     let has_checked_quotas = run.includes(Phase::Infrastructure)
-        && accounts.iter().all(|account| !account.quotas.is_empty());
+        && accounts
+            .iter()
+            .all(|account| !account.quotas.is_empty() && account.unchecked_quotas.is_empty());
     let quota = if has_checked_quotas {
         ", with enough quota"
     } else {

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use clouds::{ProviderType, QuotaTotals};
 use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::output::print_note;
 use provider_requests::account::Account;
 
 use crate::clients::inventory::Cluster;
@@ -20,6 +21,9 @@ impl Needs {
         let region = cluster.location();
         for quota in &account.quotas {
             self.totals.add(&region, quota.clone());
+        }
+        for cause in &account.unchecked_quotas {
+            print_note(&format!("{region}: cannot check the {cause}"));
         }
         for name in &account.missing_machine_types {
             let line = format!("{region}: the account has no machine type `{name}`");

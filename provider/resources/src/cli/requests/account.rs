@@ -61,9 +61,9 @@ pub(super) async fn describe(
             missing.insert(&machines.machine_type);
         }
     }
-    let quotas = match cloud.quotas().filter(|_| !demand.machines.is_empty()) {
+    let consumed = match cloud.quotas().filter(|_| !demand.machines.is_empty()) {
         Some(api) => api.consumed_quotas(&demand).await?,
-        None => Vec::new(),
+        None => clouds::ConsumedQuotas::default(),
     };
     let viewers = match cloud.cluster_secrets().filter(|_| request.viewers) {
         Some(api) => api.viewers_of_user_data().await?,
@@ -73,7 +73,8 @@ pub(super) async fn describe(
         id,
         has_bucket,
         zone,
-        quotas,
+        quotas: consumed.quotas,
+        unchecked_quotas: consumed.unchecked,
         missing_machine_types: missing.into_iter().cloned().collect(),
         viewers,
         resources,

@@ -182,6 +182,35 @@ fn check_cloud_blocks(config: &ClusterModel, cloud: ProviderType, diagnostics: &
     }
 }
 
+/// Refuses a machine type that cannot boot from the block's type of disk, or from the default one.
+fn check_boot_disk(
+    descriptor: &Descriptor,
+    block: &Path,
+    machine_type: &Value<String>,
+    disk_type: &Value<String>,
+) -> Option<Diagnostic> {
+    let machine_type = descriptor.machine_type(machine_type.as_str()?);
+    let disk_type = match disk_type {
+        Value::Null => *descriptor.disk_types.first()?,
+        other => other.as_str()?,
+    };
+    let boots_from = |disk_type: &str| (descriptor.boots_from)(machine_type, disk_type);
+    if boots_from(disk_type) {
+        return None;
+    }
+    let supported = descriptor
+        .disk_types
+        .iter()
+        .find(|other| boots_from(other))?;
+    Some(
+        Diagnostic::error(format!("`{machine_type}` cannot boot from `{disk_type}`"))
+            .detail(format!(
+                "Set `disk_type = \"{supported}\"`, or choose another `machine_type`."
+            ))
+            .at(block.clone().attribute("disk_type")),
+    )
+}
+
 /// Checks the disks and zones of the control plane and the pools.
 fn check_pools(config: &ClusterModel, cloud: ProviderType, diagnostics: &mut Diagnostics) {
     let Descriptor {
@@ -192,6 +221,7 @@ fn check_pools(config: &ClusterModel, cloud: ProviderType, diagnostics: &mut Dia
     let control_plane = config.control_plane.known().map(|it| {
         (
             path!("control_plane"),
+            &it.machine_type,
             &it.disk_size,
             &it.disk_type,
             &it.zones,
@@ -200,12 +230,19 @@ fn check_pools(config: &ClusterModel, cloud: ProviderType, diagnostics: &mut Dia
     let pools = config.pools().map(|(index, _, it)| {
         (
             path!("worker_pool").element(index),
+            &it.machine_type,
             &it.disk_size,
             &it.disk_type,
             &it.zones,
         )
     });
-    for (block, size, disk_type, zones) in control_plane.into_iter().chain(pools) {
+    for (block, machine_type, size, disk_type, zones) in control_plane.into_iter().chain(pools) {
+        diagnostics.extend(check_boot_disk(
+            cloud.descriptor(),
+            &block,
+            machine_type,
+            disk_type,
+        ));
         let at = |name: &str| block.clone().attribute(name);
         let disk = [
             (!size.is_null(), at("disk_size")),
