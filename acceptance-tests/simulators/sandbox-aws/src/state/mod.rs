@@ -63,6 +63,9 @@ pub(crate) struct Bucket {
     pub(crate) region: String,
 }
 
+/// The tags of a bucket before their last write, and the number of reads since.
+type OlderTags = (BTreeMap<String, String>, usize);
+
 /// State of the cloud.
 #[derive(Default)]
 pub(crate) struct State {
@@ -105,9 +108,8 @@ pub(crate) struct State {
     pub(crate) unavailable_zone: Option<String>,
     /// Number of addresses that `DescribeAddresses` lists for load balancers.
     pub(crate) managed_addresses: usize,
-    /// By bucket, the tags before the last write and the reads since. `None` unless reads of tags go
-    /// back in time.
-    pub(crate) older_tags: Option<HashMap<String, (BTreeMap<String, String>, usize)>>,
+    /// By bucket. `None` unless reads of tags go back in time.
+    pub(crate) older_tags: Option<HashMap<String, OlderTags>>,
     /// Whether the account reports the free plan.
     pub(crate) has_free_plan: bool,
     /// Since when instances fail their status check, by ID.
