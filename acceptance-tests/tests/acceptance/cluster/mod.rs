@@ -4,6 +4,7 @@ mod accepted_cas;
 mod addons;
 mod changed_plans;
 mod config_changes;
+mod config_contract;
 mod config_effects;
 mod crashes;
 mod data_sources;
