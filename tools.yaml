@@ -387,6 +387,18 @@ flux:
     url: https://github.com/fluxcd/flux2/releases/download/v{version}/flux_{version}_{os}_{arch}.tar.gz
     checksums: "flux_{version}_checksums.txt"
 
+# It prints the manifests that the tests of `inferadb_flux` install.
+flux-installer:
+  version: 2.9.5
+  original: flux
+  release:
+    url: https://github.com/fluxcd/flux2/releases/download/v{version}/flux_{version}_{os}_{arch}.tar.gz
+    checksums: "flux_{version}_checksums.txt"
+  conda:
+    package: flux==2.8.8
+    pins:
+      linux_amd64: { build: hfc2019e_0, sha256: 12cb961cfdf5d6b0db0c5472780fcb8c97df02be05c31da5e52c8fc766b88e5b }
+
 flux-live:
   needs: [etcd, kube-apiserver, kube-controller-manager, kube-scheduler, kubectl, source-controller, kustomize-controller, kwok]
   go: { module: tests/live/flux, package: ., tests: true }

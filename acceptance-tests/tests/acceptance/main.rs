@@ -22,6 +22,7 @@ mod digitalocean;
 mod digitalocean_contract;
 mod documentation;
 mod drift;
+mod flux;
 mod gcp;
 mod groups;
 mod harness;

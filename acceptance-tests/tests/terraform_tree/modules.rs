@@ -168,7 +168,9 @@ fn all_modules_are_tested() {
     // `test_google_modules` finds its own.
     let names = directories("terraform/modules")
         .into_iter()
-        .filter(|module| !uses(module, "google"));
+        .filter(|module| !uses(module, "google"))
+        // It needs real Flux, so `acceptance/flux/platform.rs` runs its tests.
+        .filter(|module| module != "platform");
     let (aws, inferadb): (Vec<_>, Vec<_>) = names.partition(|module| uses(module, "aws"));
     for (existing, tested) in [(aws, AWS_MODULES), (inferadb, INFERADB_MODULES)] {
         assert_eq!(

@@ -3,7 +3,7 @@
 //! | module | content |
 //! | --- | --- |
 //! | `provider` | the provider block and the list of resources: start reading here |
-//! | `region`, `cluster`, `backup` | the resources, each with its schema in `model` |
+//! | `region`, `cluster`, `backup`, `flux` | the resources, each with its schema in `model` |
 //! | `machine` | machines in maintenance mode, and their data source |
 //! | `lists`, `functions` | what `terraform query` finds, and the provider's functions |
 //! | `credentials`, `cli` | short-lived credentials for clusters, as ephemeral resources and as commands for people |
@@ -34,6 +34,7 @@ mod deletion_protection;
 mod destructive_plans;
 mod diagnostics;
 mod firewall;
+mod flux;
 mod functions;
 mod ids;
 mod lists;

@@ -11,6 +11,7 @@ use crate::backup::{BackupDataSource, BackupResource};
 use crate::cloud_settings::{Aws, CloudSettings, Connectors, DigitalOcean, Docker, Gcp, Metal};
 use crate::cluster::{ClusterDataSource, ClusterResource};
 use crate::credentials::{KubeconfigResource, TalosconfigResource};
+use crate::flux::FluxResource;
 use crate::functions::{CiliumPatches, GroupName, ParseId};
 use crate::ids::MAX_SCOPE_NAME;
 use crate::lists::{BackupList, ClusterList, RegionList};
@@ -191,6 +192,7 @@ impl tf_provider::Provider for Inferadb {
             tf_provider::resource(RegionResource),
             tf_provider::resource(ClusterResource),
             tf_provider::resource(BackupResource),
+            tf_provider::resource(FluxResource),
         ]
     }
 
@@ -241,9 +243,10 @@ mod tests {
     #[test]
     fn each_set_of_attributes_has_its_own_schema_version() {
         // The digest of the attributes' names and types in each version, from 0.
-        let versions: [(&str, &[&str]); 3] = [
+        let versions: [(&str, &[&str]); 4] = [
             ("cluster", &["85f0045b7289"]),
             ("fdb_backup", &["53bdca413641"]),
+            ("flux", &["x"]),
             ("region", &["6f3a4b07cf69"]),
         ];
         let expected = versions.map(|(name, digests)| {

@@ -7,7 +7,7 @@
 //!   [`schema`] knows their fields
 //! - [`snapshot`]: checks snapshots of etcd
 //! - [`client`], [`kubernetes`] and [`image_factory`]: clients of the Talos and Kubernetes APIs,
-//!   and of the Image Factory
+//!   and of the Image Factory; [`download`]: other files
 //! - [`lifecycle`]: procedures on a running cluster, such as bootstrap and drain; [`reboot`]
 //!   decides which config changes need a reboot, and [`upgrade_path`] in which order versions can
 //!   be upgraded
@@ -15,6 +15,7 @@
 pub mod client;
 pub mod config;
 pub mod credentials;
+pub mod download;
 mod fingerprint;
 pub mod image_factory;
 pub mod kubernetes;

@@ -26,6 +26,16 @@ const CONTENT: [&str; 10] = [
     ":!terraform/modules/*/tests/*",
     ":!*.md",
 ];
+/// The files of the archive that Terraform fetches. With Git, it would copy the whole repository for
+/// each call of a module.
+const MODULES: [&str; 6] = [
+    "LICENSE",
+    "terraform/modules",
+    "terraform/talos",
+    ":!terraform/modules/*/examples/*",
+    ":!terraform/modules/*/tests/*",
+    ":!*.md",
+];
 const CONFIG: &[u8] = b"{}";
 const MANIFEST_TYPE: &str = "application/vnd.oci.image.manifest.v1+json";
 const CONFIG_TYPE: &str = "application/vnd.cncf.flux.config.v1+json";
@@ -46,7 +56,7 @@ pub(super) struct Args {
 
 pub(super) fn run(shell: &Shell, args: &Args) -> Result<()> {
     names::check_tag(&args.tag)?;
-    let content = content(shell)?;
+    let content = pack(shell, &CONTENT)?;
     let manifest = manifest(&content);
     let layout = args.release.join("artifact");
     shell.remove_path(&layout)?;
@@ -83,9 +93,14 @@ fn push(shell: &Shell, layout: &Path, repository: &str, digest: &str) -> Result<
     Ok(())
 }
 
+/// Returns the archive with only the modules.
+pub(super) fn modules(shell: &Shell) -> Result<Vec<u8>> {
+    pack(shell, &MODULES)
+}
+
 /// Packs only files that Git tracks, so that no state or key in the working tree is published.
-fn content(shell: &Shell) -> Result<Vec<u8>> {
-    let names = cmd!(shell, "git ls-files -z -- {CONTENT...}").read()?;
+fn pack(shell: &Shell, paths: &[&str]) -> Result<Vec<u8>> {
+    let names = cmd!(shell, "git ls-files -z -- {paths...}").read()?;
     let mut files = Vec::new();
     for name in names.split_terminator('\0') {
         let content = shell.read_binary_file(name)?;
@@ -110,7 +125,7 @@ fn content(shell: &Shell) -> Result<Vec<u8>> {
 
 /// Returns the digest that the artifact of this checkout has.
 pub(super) fn digest(shell: &Shell) -> Result<String> {
-    Ok(digest_of(&manifest(&content(shell)?)))
+    Ok(digest_of(&manifest(&pack(shell, &CONTENT)?)))
 }
 
 fn manifest(content: &[u8]) -> Vec<u8> {

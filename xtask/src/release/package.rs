@@ -10,6 +10,7 @@ use sha2::{Digest as _, Sha256};
 use xshell::Shell;
 
 use super::archive::{self, Entry};
+use super::artifact;
 use super::catalog::{self, Download, Release};
 use super::installer;
 use super::names::{
@@ -248,6 +249,8 @@ fn plugin(
         files.insert(file, content);
     }
     files.insert("install.sh".to_owned(), script.into());
+    let modules = format!("inferadb-modules_{VERSION}.tar.gz");
+    files.insert(modules, artifact::modules(shell)?);
     files.insert(names::plugin_checksums(), checksums(&files));
     files.insert(
         "inferadb.yaml".to_owned(),

@@ -122,6 +122,7 @@ pub(super) const COMPONENTS: &[Component] = &[
                 "spec/distribution/version",
             ),
             Key(TOOLS, "flux/version"),
+            Key(TOOLS, "flux-installer/version"),
         ],
         &[
             "Check that flux_operator includes this version, and set kustomize and helm to the \

@@ -41,7 +41,9 @@ async fn of_the_examples_of_all_resources(kind: Kind) {
     let world = World::start().await;
     let region = world.region();
     let mut hcl = region.hcl().split_once("resource ").unwrap().0.to_owned();
-    for folder in entries(&repository().join("examples/resources")) {
+    let mut folders = entries(&repository().join("examples/resources"));
+    folders.retain(|folder| folder.join("import.sh").exists());
+    for folder in folders {
         hcl += &fs::read_to_string(folder.join("resource.tf")).unwrap();
     }
     if world.cloud() != Cloud::Aws {

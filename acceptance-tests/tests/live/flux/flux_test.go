@@ -64,22 +64,26 @@ func (c *cluster) startFlux(instance object, s *source) {
 			c.install("flux-operator", o)
 		}
 	}
+	c.standIn(instanceKind, func(instance object) error {
+		return c.setStatus(instance, object{"conditions": []object{condition("Ready", "ReconciliationSucceeded", "", nil)}})
+	})
+	c.runControllers(objects)
+}
+
+// runControllers starts Flux' real controllers with the flags of their Deployments. A later flag overrides an earlier one.
+func (c *cluster) runControllers(objects []object) {
 	argumentsOf := func(controller string, more ...string) (args []string) {
 		for _, o := range objects {
 			if o.text("kind") == "Deployment" && o.name() == controller {
 				args = o.list("spec", "template", "spec", "containers")[0].texts("args")
 			}
 		}
-		return append(append(args, "--metrics-addr=0", "--health-addr=0"), more...)
+		return append(append(args, "--metrics-addr=0", "--health-addr=0", "--events-addr=", "--enable-leader-election=false"), more...)
 	}
 	storage := freeAddress()
 	c.serve("source-controller", argumentsOf("source-controller", "--watch-label-selector="+onLoopback,
 		"--storage-path="+filepath.Dir(write(c.path("artifacts", "empty"), nil)), "--storage-addr="+storage, "--storage-adv-addr="+storage)...)
 	c.serve("kustomize-controller", argumentsOf("kustomize-controller", "--requeue-dependency=1s")...)
-
-	c.standIn(instanceKind, func(instance object) error {
-		return c.setStatus(instance, object{"conditions": []object{condition("Ready", "ReconciliationSucceeded", "", nil)}})
-	})
 	for _, kind := range []string{"OCIRepository", "HelmRepository", "GitRepository"} {
 		c.standIn(kind+"."+sourceGroup, c.fetchSource)
 	}
@@ -118,12 +122,12 @@ func (c *cluster) objectsOfInstance(instance object, s *source) []object {
 	return parse(string(built))
 }
 
-// fetchSource marks a source on the internet as ready. It hands the release over to the real controller.
+// fetchSource marks a source on the internet as ready. It hands the release and local sources over to the real controller.
 func (c *cluster) fetchSource(source object) error {
 	if source.text("metadata", "labels", onLoopback) != "" {
 		return nil
 	}
-	if source.name() == "release" {
+	if source.name() == "release" || strings.HasPrefix(source.text("spec", "url"), "http://127.0.0.1:") {
 		return c.patch(source, object{"metadata": object{"labels": object{onLoopback: "true"}}})
 	}
 	c.note("sources that are marked ready", source.name())

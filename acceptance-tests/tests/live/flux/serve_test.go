@@ -4,17 +4,25 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"sync/atomic"
 	"testing"
 
+	"k8s.io/client-go/rest"
 	"k8s.io/klog/v2"
 )
 
-var served = flag.String("serve", "", "directory of flux/clusters, for TestServe")
+var (
+	served       = flag.String("serve", "", "directory of flux/clusters, for TestServe")
+	forTerraform = flag.Bool("for-terraform", false, "whether the resource inferadb_flux installs Flux, for TestServe")
+)
 
 // TestServe provides a cluster to the tests of `flux inferadb bootstrap`. It prints the path of a kubeconfig, and ends when its
 // standard input closes. Flux starts once somebody has installed flux-operator and applied a FluxInstance.
+// With -for-terraform, it first prints the address of a proxy, and Flux starts once its Deployments exist.
 func TestServe(t *testing.T) {
 	if *served == "" {
 		t.Skip("the suite `bootstrap` starts it")
@@ -44,24 +52,45 @@ func TestServe(t *testing.T) {
 		})
 		return !isClosed()
 	}
+	if *forTerraform {
+		fmt.Println("proxy:", c.startProxy())
+	}
 	fmt.Println("kubeconfig:", c.path("kubeconfig"))
 
-	if !appears("Deployment.apps", "flux-operator") {
-		return
+	if *forTerraform {
+		check(c.define("fluxcd.controlplane.io")) // as the chart of flux-operator does
+		if !appears("Deployment.apps", "source-controller") || !appears("Deployment.apps", "kustomize-controller") {
+			return
+		}
+		c.await("Flux' kinds are defined", c.definitionsAreEstablished)
+		c.runControllers(c.list("Deployment.apps"))
+	} else {
+		if !appears("Deployment.apps", "flux-operator") {
+			return
+		}
+		c.defineFlux()
+		if !appears(instanceKind, "flux") {
+			return
+		}
+		instance := c.get(instanceKind, fluxNamespace, "flux")
+		sync := instance.at("spec", "sync")
+		c.startFlux(instance, &source{sync: sync, url: sync.text("url")})
+		c.adoptOperator()
 	}
-	c.defineFlux()
-	if !appears(instanceKind, "flux") {
-		return
-	}
-	instance := c.get(instanceKind, fluxNamespace, "flux")
-	sync := instance.at("spec", "sync")
-	c.startFlux(instance, &source{sync: sync, url: sync.text("url")})
-	c.adoptOperator()
 	select {
 	case <-closed:
 	case <-c.ctx.Done():
 		c.await("the cluster keeps running", c.ctx.Err)
 	}
+}
+
+// startProxy does what `kubectl proxy` does, and returns its address on loopback.
+func (c *cluster) startProxy() string {
+	proxy := httputil.NewSingleHostReverseProxy(must(url.Parse(c.config.Host)))
+	proxy.Transport = must(rest.TransportFor(c.config))
+	server := httptest.NewServer(proxy)
+	c.t.Cleanup(server.Close)
+	return server.Listener.Addr().String()
 }
 
 // adoptOperator adds the label with which helm-controller marks the objects of a release, when it first upgrades that.

@@ -23,6 +23,7 @@ mod snapshots;
 mod spec;
 mod state;
 
+pub(crate) use access::credentials::RUN_LIFETIME;
 pub(crate) use access::existing::ExistingCluster;
 pub(crate) use access::inspection::inspect;
 pub(crate) use access::machines::talos_addresses;

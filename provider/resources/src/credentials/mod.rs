@@ -9,12 +9,14 @@ mod user;
 mod validators;
 
 use clouds::{MachineRole, MachineStatus};
+use talos::client::Identity;
 use talos::credentials;
+use talos::kubernetes::KubernetesClient;
 use talos::secrets::SecretsBundle;
 use tf_provider::{Diagnostic, Diagnostics, Value, path};
 use zeroize::Zeroizing;
 
-use crate::cluster::{ExistingCluster, endpoint, host, talos_addresses};
+use crate::cluster::{ADMIN_GROUP, ExistingCluster, RUN_LIFETIME, endpoint, host, talos_addresses};
 use crate::ids::MemberId;
 use crate::provider_data::ProviderData;
 
@@ -91,6 +93,21 @@ impl Issuer {
             client_certificate: client.crt,
             client_key: client.key,
         })
+    }
+
+    /// Returns an administrator's client for one run of the provider. It uses the load balancer,
+    /// because the record of `api_hostname` may not exist yet.
+    pub(crate) fn client(&self, user: &str) -> Result<KubernetesClient, Diagnostics> {
+        let Self { cluster, secrets } = self;
+        let address = &cluster.state.api_address;
+        if address.is_empty() {
+            return Err(self.no_load_balancer());
+        }
+        let groups = [ADMIN_GROUP.to_owned()];
+        let client = credentials::kubernetes_certificate(secrets, user, &groups, RUN_LIFETIME)
+            .map_err(|error| self.failed(&error))?;
+        let identity = Identity::new(secrets.kubernetes_ca(), client.crt, client.key);
+        KubernetesClient::new(&endpoint(address), &identity).map_err(|error| self.failed(&error))
     }
 
     /// Returns a kubeconfig that has only the address and the CA of the Kubernetes API.

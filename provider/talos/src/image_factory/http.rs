@@ -47,7 +47,7 @@ type Cause = Box<dyn StdError + Send + Sync>;
 struct InsecureRedirect(String);
 
 /// Returns the body of a response.
-pub(super) async fn get(host: &str, path: &str, limit: Duration) -> Result<Bytes, Error> {
+pub(crate) async fn get(host: &str, path: &str, limit: Duration) -> Result<Bytes, Error> {
     collect(
         host,
         send(host, Method::GET, path, String::new(), limit).await?,
@@ -156,7 +156,7 @@ async fn refusal(host: &str, response: Response) -> Error {
     }
 }
 
-pub(super) fn url(host: &str, path: &str) -> String {
+pub(crate) fn url(host: &str, path: &str) -> String {
     let scheme = if is_loopback(host) { "http" } else { "https" };
     format!("{scheme}://{host}{path}")
 }

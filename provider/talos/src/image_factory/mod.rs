@@ -4,7 +4,7 @@
 //! effect.
 
 mod additions;
-mod http;
+pub(crate) mod http;
 
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -70,11 +70,13 @@ fn packages_the_plugin_for_each_platform_with_checksums_and_manifest() {
         "windows_amd64.zip",
     ]
     .map(file);
+    let modules = [format!("inferadb-modules_{VERSION}.tar.gz")];
     assert_eq!(
         names(&folder),
         [
             &[file("checksums.txt")],
             &archives[..],
+            &modules,
             &["inferadb.yaml".to_owned(), "install.sh".to_owned()]
         ]
         .concat()
@@ -83,7 +85,7 @@ fn packages_the_plugin_for_each_platform_with_checksums_and_manifest() {
         fs::read_to_string(folder.join(file("checksums.txt"))).unwrap(),
         checksums(
             &folder,
-            &[&archives[..], &["install.sh".to_owned()]].concat()
+            &[&archives[..], &modules, &["install.sh".to_owned()]].concat()
         )
     );
 
@@ -283,4 +285,35 @@ fn refuses_missing_and_misplaced_programs_and_writes_nothing() {
         fails(&mut fixture.package(), message);
         assert!(!fixture.path("release").exists(), "{platform}/{program}");
     }
+}
+
+#[test]
+#[ignore = "needs terraform"]
+fn terraform_fetches_all_modules_of_a_region_from_one_small_archive() {
+    let fixture = Fixture::with_three_platforms();
+    succeeds(&mut fixture.package());
+    let archive = fixture.path(&format!("release/plugin/inferadb-modules_{VERSION}.tar.gz"));
+    let source = format!(
+        "file://{}//terraform/modules/platform?checksum=sha256:{}",
+        archive.display(),
+        sha256(&archive)
+    );
+    fixture.write(
+        "main.tf",
+        format!("module \"a\" {{ source = \"{source}\" }}"),
+    );
+    let mut get = Command::new(test_support::program("terraform"));
+    succeeds(get.arg("get").current_dir(fixture.path("")));
+
+    let files = test_support::folders::files_below(&fixture.path(".terraform"));
+    assert!(
+        files
+            .iter()
+            .any(|file| file.ends_with("talos/patches/common/sysctls.yaml"))
+    );
+    let size: u64 = files
+        .iter()
+        .map(|file| file.metadata().unwrap().len())
+        .sum();
+    assert!(size <= 2_000_000, "{size}");
 }

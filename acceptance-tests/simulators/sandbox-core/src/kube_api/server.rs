@@ -23,6 +23,7 @@ use super::access::{self, User};
 use super::certificates::{ServingIdentity, Tls};
 use super::cluster::KubeCluster;
 use super::error::StatusError;
+use super::forwarding;
 use super::request::Request;
 use super::verbs::{self, Reply};
 use crate::ledger::{Answer, Plane};
@@ -112,11 +113,21 @@ impl Connection {
             return;
         }
         let acceptor = TlsAcceptor::from(Arc::clone(&tls.config));
-        let Ok(Ok(stream)) = tokio::time::timeout(HANDSHAKE_TIMEOUT, acceptor.accept(stream)).await
+        let server = stream.local_addr().ok();
+        let Ok(Ok(mut stream)) =
+            tokio::time::timeout(HANDSHAKE_TIMEOUT, acceptor.accept(stream)).await
         else {
             return;
         };
         self.user = User::of(stream.get_ref().1.peer_certificates(), &tls.clients);
+        if let Some((user, server)) = self.user.as_ref().zip(server)
+            && let Some(upstream) = forwarding::upstream(&user.name, server.ip())
+        {
+            if let Ok(mut upstream) = TcpStream::connect(upstream).await {
+                let _ = tokio::io::copy_bidirectional(&mut stream, &mut upstream).await;
+            }
+            return;
+        }
         let connection = Arc::new(self);
         let service = service_fn(move |request| handle(Arc::clone(&connection), request));
         // Errors only concern the client.

@@ -19,6 +19,7 @@ mod ordinary_apps;
 mod origins;
 mod own_apps;
 mod pinned_tags;
+mod platform_example;
 mod regions;
 mod releases;
 mod signatures;

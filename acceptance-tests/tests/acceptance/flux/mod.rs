@@ -1,0 +1,7 @@
+//! `inferadb_flux` and the module `platform`, with a real API server and Flux' real controllers.
+//!
+//! The cloud and the Talos nodes are simulated. `live` connects them to the real programs.
+
+mod live;
+mod platform;
+mod revisions;

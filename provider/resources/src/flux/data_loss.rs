@@ -1,0 +1,233 @@
+//! Which volume claims Flux would delete for a revision.
+//!
+//! Flux prunes each object that leaves the folder. A pruned Kustomization or HelmRelease takes all
+//! that it has applied along, a namespace its claims, and an operator's database the claims that
+//! it owns. So deleting the ten lines of an app's Kustomization deletes the app's database. An
+//! apply refuses that, unless `accept_data_loss` names each claim.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use talos::kubernetes::Kind;
+use tf_provider::{Diagnostic, path};
+
+use super::folder;
+use super::model::Revision;
+use super::object::{
+    CLAIM, GIT_SOURCE, HELM_RELEASE, Id, KUSTOMIZATION, NAMESPACE, Object, Objects,
+};
+use super::sync::{Target, live_commit, root_id};
+
+/// The kinds that [`Change::check`] needs, from all namespaces.
+pub(super) const KINDS: [Kind<'_>; 5] = [GIT_SOURCE, KUSTOMIZATION, HELM_RELEASE, NAMESPACE, CLAIM];
+
+/// A move from one revision to another.
+pub(super) struct Change<'a> {
+    pub(super) sync: &'a Target<'a>,
+    /// What the last successful apply has deployed.
+    pub(super) before: Option<&'a Revision>,
+    /// `None` follows a branch.
+    pub(super) after: Option<&'a Revision>,
+    /// The entries of `accept_data_loss`, and those that it had before.
+    pub(super) accepted: BTreeSet<String>,
+    pub(super) accepted_before: BTreeSet<String>,
+}
+
+impl Change<'_> {
+    /// Refuses the change if it deletes a claim that this apply does not accept. Otherwise, returns
+    /// the claims that it deletes.
+    pub(super) fn check(&self, live: &Objects) -> Result<Vec<String>, Diagnostic> {
+        let losses = self.losses(live);
+        // An entry that stays in the configuration must not approve the loss of a later claim.
+        let is_accepted =
+            |claim: &String| self.accepted.contains(claim) && !self.accepted_before.contains(claim);
+        if losses.keys().all(is_accepted) {
+            return Ok(losses.into_keys().collect());
+        }
+        let line = |(claim, cause): (&String, &Id)| format!("- `{claim}`, with the {cause}\n");
+        let lines: String = losses.iter().map(line).collect();
+        let claims: Vec<&String> = losses.keys().collect();
+        let is_left_over = (claims.iter()).any(|claim| self.accepted_before.contains(*claim));
+        let first = if is_left_over {
+            "apply once without the entries of `accept_data_loss` that an earlier apply had, and \
+             without this revision. Then "
+        } else {
+            ""
+        };
+        let error = Diagnostic::error("The revision deletes data").at(path!("accept_data_loss"));
+        Err(error.detail(format!(
+            "Flux would delete these volume claims, because the folder no longer has the object \
+             that they belong to, or gives it another name, source or path:\n\n{lines}\nNothing \
+             was changed. To keep the data, revert that change. To delete it, {first}add this \
+             line:\n\n  accept_data_loss = {claims:?}"
+        )))
+    }
+
+    /// Returns each lost claim, with the object whose removal causes the loss.
+    fn losses(&self, live: &Objects) -> BTreeMap<String, Id> {
+        let Some(root) = live.get(&root_id()) else {
+            return BTreeMap::new();
+        };
+        let mut losses = BTreeMap::new();
+        for removed in root.inventory().filter(|id| self.removes(live, root, id)) {
+            let deleted = deleted_with(live, &removed);
+            let claims = live.iter().filter(|(id, _)| id.kind == CLAIM.name);
+            let lost = claims.filter(|(id, claim)| goes_with(id, claim, &deleted));
+            losses.extend(lost.map(|(id, _)| (id.key(), removed.clone())));
+        }
+        losses
+    }
+
+    /// Returns whether the change takes away an object that the root Kustomization has applied.
+    fn removes(&self, live: &Objects, root: &Object, id: &Id) -> bool {
+        let path_of = |object: &Object| object.spec["path"].as_str().map(folder::normal);
+        let Some(after) = self.after else {
+            // The content of a branch is unknown, so only the same folder is known to be harmless.
+            let source = root.source().and_then(|source| live.get(&source));
+            return path_of(root).as_ref() != Some(&self.sync.path)
+                || source
+                    .is_some_and(|source| source.is_ours() && source.spec["url"] != self.sync.url);
+        };
+        if live_commit(live) == Some(&*after.commit)
+            && path_of(root).as_ref() == Some(&self.sync.path)
+        {
+            return false;
+        }
+        let is_named = |kind: &str, name: &str| kind == id.kind && name == id.name;
+        // Comparing two readings of the folder cancels out what they both miss, such as the objects
+        // of a remote base. After a failed apply, the cluster is at neither revision.
+        let before = (self.before).filter(|before| live_commit(live) == Some(&*before.commit));
+        if let Some(before) = before {
+            // A prefix or a suffix of kustomize is only in the live name.
+            let may_be = |kind: &str, name: &str| {
+                is_named(kind, name)
+                    || kind == id.kind
+                        && id.name.contains(name)
+                        && !(before.objects.iter()).any(|other| is_named(&other.kind, &other.name))
+            };
+            let mut gone = before.objects.difference(&after.objects);
+            return gone.any(|object| may_be(&object.kind, &object.name));
+        }
+        let live_path = live.get(id).and_then(path_of);
+        let mut objects = after.objects.iter();
+        !objects.any(|object| is_named(&object.kind, &object.name) && object.path == live_path)
+    }
+}
+
+/// Returns an object and all that Flux deletes with it.
+fn deleted_with(live: &Objects, first: &Id) -> BTreeSet<Id> {
+    let mut deleted = BTreeSet::new();
+    // Each object is paired with the kind that has applied it, because each has its own exemption.
+    let mut open = vec![(first.clone(), KUSTOMIZATION.name)];
+    while let Some((id, applier)) = open.pop() {
+        let object = live.get(&id);
+        let (annotation, exemption) = match applier {
+            "HelmRelease" => ("helm.sh/resource-policy", "keep"),
+            _ => ("kustomize.toolkit.fluxcd.io/prune", "disabled"),
+        };
+        let is_exempt = object.and_then(|object| object.annotation(annotation)) == Some(exemption);
+        // An exemption keeps a Kustomization itself, but not what it stops applying with a new path.
+        let is_kept = is_exempt && !(id == *first && id.kind == KUSTOMIZATION.name);
+        if is_kept || !deleted.insert(id.clone()) {
+            continue;
+        }
+        let Some(object) = object else { continue };
+        let deletes = matches!(
+            object.spec["deletionPolicy"].as_str(),
+            Some("Delete" | "WaitForTermination")
+        );
+        if id.kind == HELM_RELEASE.name {
+            open.extend(object.inventory().map(|child| (child, HELM_RELEASE.name)));
+        } else if deletes || object.spec["prune"] == true {
+            open.extend(object.inventory().map(|child| (child, KUSTOMIZATION.name)));
+        }
+    }
+    deleted
+}
+
+/// Returns whether Kubernetes deletes a claim when these objects are deleted.
+fn goes_with(id: &Id, claim: &Object, deleted: &BTreeSet<Id>) -> bool {
+    let loses_owner = claim.metadata.owner_references.iter().any(|owner| {
+        let group = owner.api_version.split('/').next().unwrap_or_default();
+        let defines_owner = |other: &Id| {
+            other.kind == "CustomResourceDefinition"
+                && other
+                    .name
+                    .split_once('.')
+                    .is_some_and(|(_, rest)| rest == group)
+        };
+        deleted.contains(&Id::new(&owner.kind, &id.namespace, &owner.name))
+            || deleted.iter().any(defines_owner)
+    });
+    loses_owner
+        || deleted.contains(id)
+        || deleted.contains(&Id::new(NAMESPACE.name, "", &id.namespace))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value as Json, json};
+
+    use super::*;
+
+    /// Returns whether the claim `shop/data` goes with the Kustomization `app`.
+    fn is_lost(app: &[&str], others: &[(&str, &str, &str, Json)], claim: &Json) -> bool {
+        let applier = |ids: &[&str]| {
+            let entries: Vec<Json> = ids.iter().map(|id| json!({"id": id})).collect();
+            json!({"spec": {"prune": true}, "status": {"inventory": {"entries": entries}}})
+        };
+        let all = [
+            ("Kustomization", "flux-system", "app", applier(app)),
+            ("PersistentVolumeClaim", "shop", "data", claim.clone()),
+            ("HelmRelease", "shop", "chart", applier(&[CLAIM_ID])),
+        ];
+        let live: Objects = (all.iter().chain(others))
+            .map(|(kind, namespace, name, object)| {
+                let object = serde_json::from_value(object.clone()).unwrap();
+                (Id::new(kind, namespace, name), object)
+            })
+            .collect();
+        let deleted = deleted_with(&live, &Id::of_flux(KUSTOMIZATION, "app"));
+        let id = Id::new(CLAIM.name, "shop", "data");
+        goes_with(&id, &live[&id], &deleted)
+    }
+
+    const CLAIM_ID: &str = "shop_data__PersistentVolumeClaim";
+    const RELEASE_ID: &str = "shop_chart_helm.toolkit.fluxcd.io_HelmRelease";
+
+    fn annotated(name: &str, value: &str) -> Json {
+        json!({"metadata": {"annotations": {name: value}}})
+    }
+
+    #[test]
+    fn a_claim_goes_with_its_namespace_its_release_and_its_owner() {
+        let owner = json!({"apiVersion": "postgresql.cnpg.io/v1", "kind": "Cluster", "name": "db"});
+        let owned = json!({"metadata": {"ownerReferences": [owner]}});
+        for id in [
+            CLAIM_ID,
+            RELEASE_ID,
+            "_shop__Namespace",
+            "shop_db_postgresql.cnpg.io_Cluster",
+            "_clusters.postgresql.cnpg.io_apiextensions.k8s.io_CustomResourceDefinition",
+        ] {
+            assert!(is_lost(&[id], &[], &owned), "{id}");
+        }
+        assert!(!is_lost(
+            &["shop_web_apps_Deployment", "_wiki__Namespace"],
+            &[],
+            &owned
+        ));
+    }
+
+    #[test]
+    fn an_exemption_only_holds_against_the_tool_that_reads_it() {
+        let from_flux = annotated("kustomize.toolkit.fluxcd.io/prune", "disabled");
+        let from_helm = annotated("helm.sh/resource-policy", "keep");
+        assert!(!is_lost(&[CLAIM_ID], &[], &from_flux));
+        assert!(is_lost(&[CLAIM_ID], &[], &from_helm));
+        assert!(!is_lost(&[RELEASE_ID], &[], &from_helm));
+        assert!(is_lost(&[RELEASE_ID], &[], &from_flux));
+        assert!(is_lost(&["_shop__Namespace"], &[], &from_flux));
+        let namespace = [("Namespace", "", "shop", from_flux)];
+        assert!(!is_lost(&["_shop__Namespace"], &namespace, &json!({})));
+    }
+}

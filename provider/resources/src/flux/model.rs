@@ -1,0 +1,118 @@
+//! The schema of `inferadb_flux`, and its private state.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+use tf_provider::{Model, Set, Timeouts, Value};
+
+use super::folder::Defined;
+use super::validators::{self, SecretValues};
+
+/// A test compares the version with `versions.yaml`.
+const MANIFESTS_URL: &str = "https://github.com/fluxcd/flux2/releases/download/v2.9.5/install.yaml";
+const MANIFESTS_SHA256: &str = "cc3dcd743af16215838b6937e1fce83745bf24c0dcc6c59737c59df15429caaf";
+
+/// Flux in a cluster, and the revision from which it syncs the cluster's folder in Git. An apply
+/// ends when that revision is ready.
+///
+/// The resource installs Flux on the control-plane nodes, until your repository adopts the
+/// installation. It needs no other provider, no Helm and no write access to Git. Destroying the
+/// resource uninstalls nothing.
+#[derive(Model, Clone, Debug, Default, PartialEq)]
+pub(crate) struct FluxModel {
+    /// `id` of the `inferadb_cluster`.
+    #[attr(required, requires_replace, validate = crate::ids::check_member)]
+    pub(super) cluster_id: Value<String>,
+    /// URL of the Git repository, which starts with `https://` or `ssh://`. For a private
+    /// repository, put Flux' credentials into the Secret `flux-system`.
+    #[attr(required, validate = validators::git_url)]
+    pub(super) url: Value<String>,
+    /// Branch of the repository. The source `flux-system` follows it, so Kustomizations with that
+    /// source deploy at the merge.
+    #[attr(default = "main", validate = validators::branch)]
+    pub(super) branch: Value<String>,
+    /// The cluster's folder, from the root of the repository, such as `clusters/production`.
+    #[attr(required, validate = validators::folder)]
+    pub(super) path: Value<String>,
+    /// Any directory in a clone of the repository, in which the plan looks up `revision`. Defaults
+    /// to the directory of the root module.
+    #[attr(optional)]
+    pub(super) checkout: Value<String>,
+    /// Whether the cluster's folder also deploys at the merge, instead of with an apply. The plan
+    /// then needs no clone, and cannot refuse a commit that deletes data.
+    #[attr(default = false)]
+    pub(super) follow_branch: Value<bool>,
+    /// Keys of the ConfigMap `cluster-settings` in `flux-system`, for `postBuild.substituteFrom`.
+    /// The folder can define further keys of that ConfigMap. If both have a key, the values must
+    /// be equal.
+    #[attr(optional, validate = validators::keys)]
+    pub(super) values: Value<BTreeMap<String, Value<String>>>,
+    /// Keys of `values` that must not change, each with the reason. A plan that changes one fails
+    /// with that reason.
+    #[attr(optional)]
+    pub(super) fixed_values: Value<BTreeMap<String, Value<String>>>,
+    /// Secrets by `NAMESPACE/NAME`, or by their name in `flux-system`, each with its keys and values.
+    /// They are in no state and no plan. Flux decrypts the folder with the Secret `sops-age`. Null
+    /// keeps the Secrets that exist.
+    #[attr(optional, sensitive, write_only, validate = validators::secrets)]
+    pub(super) secrets_wo: Value<SecretValues>,
+    /// Version of `secrets_wo`. Raise it to write changed Secrets, and to delete those that you
+    /// have removed.
+    #[attr(optional)]
+    pub(super) secrets_wo_version: Value<i64>,
+    /// Volume claims that the new revision may delete with their data, as `NAMESPACE/NAME`. An
+    /// entry only counts in the apply that adds it.
+    #[attr(optional)]
+    pub(super) accept_data_loss: Value<Set<String>>,
+    /// URL of `install.yaml` of a Flux release, or of a copy.
+    #[attr(default = MANIFESTS_URL.to_owned(), validate = validators::download)]
+    pub(super) manifests_url: Value<String>,
+    /// SHA-256 of the file at `manifests_url`.
+    #[attr(default = MANIFESTS_SHA256.to_owned(), validate = validators::sha256)]
+    pub(super) manifests_sha256: Value<String>,
+
+    /// The last commit that changed the folder, or a file that its kustomizations include. Null
+    /// with `follow_branch`.
+    #[attr(computed, stable)]
+    pub(super) revision: Value<String>,
+    /// Out-of-band changes and unfinished work, which the next apply repairs.
+    #[attr(computed, stable)]
+    pub(super) drift: Value<Vec<Value<String>>>,
+
+    #[block]
+    pub(super) timeouts: Value<Timeouts>,
+}
+
+/// A commit, and what its folder has.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Revision {
+    pub(super) commit: String,
+    /// Identifies the folder's files. A shallow clone cannot tell which commit changed them last.
+    pub(super) digest: String,
+    pub(super) objects: BTreeSet<Defined>,
+}
+
+/// What the last successful apply has deployed.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Private {
+    /// `None` while the cluster follows its branch.
+    pub(super) revision: Option<Revision>,
+    /// The Secrets of `secrets_wo`, as `NAMESPACE/NAME`.
+    pub(super) secrets: BTreeSet<String>,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn installs_the_flux_of_versions_yaml() {
+        let versions = include_str!("../../../../versions.yaml");
+        let versions: serde_json::Value = serde_saphyr::from_str(versions).unwrap();
+        let version = versions["flux"]["preferred"].as_str().unwrap();
+        assert!(
+            MANIFESTS_URL.contains(&format!("/{version}/")),
+            "update the URL, and take the checksum from the release's `checksums.txt`"
+        );
+    }
+}

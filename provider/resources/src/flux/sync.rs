@@ -1,0 +1,165 @@
+//! The objects that tell Flux what to sync.
+//!
+//! The source `flux-system` follows the branch, as after `flux bootstrap`, so the Kustomizations in
+//! the folder need no change. Only the root Kustomization reads the source `revision-COMMIT`, which
+//! stays at its commit. That is how the folder reaches a cluster with its apply, and apps at the
+//! merge.
+//!
+//! Each commit gets a source of its own, so that one write changes the root's commit and its path.
+//! Otherwise, Flux could apply the old path of the new commit, which nobody has checked.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value as Json, json};
+use talos::kubernetes::Kind;
+use tf_provider::{Diagnostic, path};
+
+use super::folder;
+use super::model::FluxModel;
+use super::object::{CONFIG_MAP, FLUX_NAMESPACE, GIT_SOURCE, Id, KUSTOMIZATION, Object, Objects};
+use crate::values::{string_map, unknown_at_apply};
+
+/// The name of the root Kustomization, of the source that follows the branch, and of the Secret
+/// with Git's credentials.
+pub(super) const ROOT: &str = "flux-system";
+const PINNED_PREFIX: &str = "revision-";
+pub(super) const DECRYPTION_KEY: &str = "sops-age";
+/// The ConfigMap that exists from the first change of an apply until its revision is ready.
+pub(super) const ROLLOUT: &str = "terraform-rollout";
+
+/// What the configuration asks Flux to sync.
+pub(super) struct Target<'a> {
+    pub(super) url: &'a str,
+    branch: &'a str,
+    pub(super) path: String,
+    /// `None` follows the branch.
+    pub(super) commit: Option<&'a str>,
+    pub(super) values: BTreeMap<String, String>,
+}
+
+pub(super) fn root_id() -> Id {
+    Id::of_flux(KUSTOMIZATION, ROOT)
+}
+
+/// Returns an object in Flux' namespace with one field besides its metadata.
+pub(super) fn manifest(kind: Kind<'_>, name: &str, field: &str, content: &Json) -> Json {
+    json!({
+        "apiVersion": kind.api_version,
+        "kind": kind.name,
+        "metadata": {"name": name, "namespace": FLUX_NAMESPACE},
+        field: content,
+    })
+}
+
+/// Returns the commit from which the live root Kustomization syncs, unless it follows a branch.
+pub(super) fn live_commit(live: &Objects) -> Option<&str> {
+    let source = live.get(&live.get(&root_id())?.source()?)?;
+    source.spec["ref"]["commit"].as_str()
+}
+
+impl<'a> Target<'a> {
+    pub(super) fn of(model: &'a FluxModel) -> Result<Self, Diagnostic> {
+        Ok(Self {
+            url: model.url.require("url")?,
+            branch: model.branch.require("branch")?,
+            path: folder::normal(model.path.require("path")?),
+            commit: model.revision.as_str(),
+            values: string_map(&model.values).ok_or_else(|| unknown_at_apply("values"))?,
+        })
+    }
+
+    pub(super) fn settings(&self) -> Json {
+        let mut settings = manifest(CONFIG_MAP, folder::SETTINGS, "data", &json!(self.values));
+        // The folder can share this ConfigMap. Flux must not delete it when the folder stops to.
+        settings["metadata"]["annotations"] =
+            json!({"kustomize.toolkit.fluxcd.io/prune": "disabled"});
+        settings["metadata"]["labels"] = json!({"reconcile.fluxcd.io/watch": "Enabled"});
+        settings
+    }
+
+    /// Returns the name of the source that the root Kustomization reads.
+    fn source_name(&self) -> String {
+        let pinned = |commit| format!("{PINNED_PREFIX}{commit:.12}");
+        self.commit.map_or_else(|| ROOT.to_owned(), pinned)
+    }
+
+    /// Returns the sources of other revisions.
+    pub(super) fn obsolete_sources<'l>(&self, live: &'l Objects) -> Vec<&'l Id> {
+        let is_obsolete = |id: &Id| {
+            id.kind == GIT_SOURCE.name
+                && id.name.starts_with(PINNED_PREFIX)
+                && id.name != self.source_name()
+        };
+        let ours = live.iter().filter(|(_, object)| object.is_ours());
+        ours.map(|(id, _)| id)
+            .filter(|id| is_obsolete(id))
+            .collect()
+    }
+
+    /// Returns the sources and the root Kustomization, in the order in which they are applied.
+    /// Leaves out those that the repository or another tool manages.
+    pub(super) fn objects(&self, live: &Objects, has_credentials: bool) -> Vec<(Id, Json)> {
+        let source = |name, interval: &str, reference: Json| {
+            let mut spec = json!({"url": self.url, "ref": reference, "interval": interval});
+            if has_credentials {
+                spec["secretRef"] = json!({"name": ROOT});
+            }
+            (GIT_SOURCE, name, spec)
+        };
+        let mut objects = vec![source(ROOT, "1m0s", json!({"branch": self.branch}))];
+        // With both, Flux only accepts a commit of that branch, so a review cannot be skipped.
+        let name = self.source_name();
+        if let Some(commit) = self.commit {
+            let reference = json!({"branch": self.branch, "commit": commit});
+            objects.push(source(&*name, "1h0m0s", reference));
+        }
+        let root = json!({
+            "path": format!("./{}", self.path),
+            "sourceRef": {"kind": GIT_SOURCE.name, "name": name},
+            "prune": true,
+            "interval": "10m0s",
+            "retryInterval": "30s",
+            "decryption": {"provider": "sops", "secretRef": {"name": DECRYPTION_KEY}},
+        });
+        objects.push((KUSTOMIZATION, ROOT, root));
+        let objects = objects.into_iter().map(|(kind, name, spec)| {
+            (Id::of_flux(kind, name), manifest(kind, name, "spec", &spec))
+        });
+        objects
+            .filter(|(id, _)| live.get(id).is_none_or(Object::is_ours))
+            .collect()
+    }
+
+    /// Refuses an apply that would fight with another manager, or wait for ever.
+    pub(super) fn check_live(&self, cluster: &str, live: &Objects) -> Result<(), Diagnostic> {
+        let pinned = self.source_name();
+        let sources = [ROOT, &pinned].map(|name| Id::of_flux(GIT_SOURCE, name));
+        let mut ids = sources.into_iter().chain([root_id()]);
+        if let Some(id) = ids.find(|id| live.get(id).is_some_and(Object::is_suspended)) {
+            let summary = format!("Flux is suspended in cluster `{cluster}`");
+            return Err(Diagnostic::error(summary).detail(format!(
+                "Somebody has suspended the {id}. Nothing was changed. Ask why, resume it with \
+                 `flux resume`, and apply again."
+            )));
+        }
+        let Some(root) = live.get(&root_id()).filter(|root| !root.is_ours()) else {
+            return Ok(());
+        };
+        let synced = folder::normal(root.spec["path"].as_str().unwrap_or_default());
+        let (attribute, advice) = if synced != self.path {
+            ("path", format!("Set `path = \"{synced}\"`."))
+        } else if self.commit.is_some() {
+            ("follow_branch", "Set `follow_branch = true`.".to_owned())
+        } else {
+            return Ok(());
+        };
+        let summary = format!("Another tool manages what cluster `{cluster}` syncs");
+        Err(Diagnostic::error(summary)
+            .at(path!(attribute))
+            .detail(format!(
+                "The {} belongs to your repository, to `flux bootstrap` or to flux-operator, and \
+             syncs `{synced}` from a branch. Nothing was changed. {advice}",
+                root_id()
+            )))
+    }
+}

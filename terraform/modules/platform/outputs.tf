@@ -1,0 +1,24 @@
+output "cluster_id" {
+  description = "ID of the cluster, with which you get a kubeconfig."
+  value       = module.cluster.id
+}
+
+output "region_id" {
+  description = "ID of the region, for further clusters and buckets."
+  value       = module.region.id
+}
+
+output "ingress_address" {
+  description = "Address of the ingress load balancer, for the DNS records of your apps. It is known before the cluster exists."
+  value       = module.region.ingress_address
+}
+
+output "nodes" {
+  description = "Nodes by name, as in the module `talos-cluster`."
+  value       = module.cluster.nodes
+}
+
+output "revision" {
+  description = "The commit from which Flux syncs the cluster's folder. It is known to other resources once that revision is ready."
+  value       = inferadb_flux.this.revision
+}
