@@ -246,7 +246,7 @@ mod tests {
         let versions: [(&str, &[&str]); 4] = [
             ("cluster", &["85f0045b7289"]),
             ("fdb_backup", &["53bdca413641"]),
-            ("flux", &["x"]),
+            ("flux", &["2c98a883136f"]),
             ("region", &["6f3a4b07cf69"]),
         ];
         let expected = versions.map(|(name, digests)| {

@@ -47,7 +47,7 @@ where
             before: self.private.revision.as_ref(),
             after: self.revision.as_ref(),
             accepted: accepted(plan),
-            accepted_before: self.prior.map(accepted).unwrap_or_default(),
+            accepted_before: self.prior.map_or_default(accepted),
         };
         change.check(&live)?;
         self.check_secrets(&cluster, plan, &obsolete).await?;

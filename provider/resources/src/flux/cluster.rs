@@ -128,7 +128,7 @@ impl Cluster {
             Err(error) if error.code() == Some(404) => Ok(()),
             result => result,
         };
-        self.send(|| request()).await
+        self.send(request).await
     }
 
     /// Returns a sentence for each pod that does not start. It only adds to other messages.
