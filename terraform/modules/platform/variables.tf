@@ -37,9 +37,10 @@ variable "pod_cidr" {
 }
 
 variable "service_cidr" {
-  description = "CIDR block for services. A change replaces the cluster. Defaults to `10.96.0.0/12`."
+  description = "CIDR block for services. A change replaces the cluster."
   type        = string
-  default     = null
+  default     = "10.96.0.0/12"
+  nullable    = false
 }
 
 variable "admin_cidrs" {
