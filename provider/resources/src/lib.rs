@@ -3,7 +3,7 @@
 //! | module | content |
 //! | --- | --- |
 //! | `provider` | the provider block and the list of resources: start reading here |
-//! | `region`, `cluster`, `backup` | the resources, each with its schema in `model` |
+//! | `region`, `cluster`, `backup`, `flux` | the resources, each with its schema in `model` |
 //! | `machine` | machines in maintenance mode, and their data source |
 //! | `lists`, `functions` | what `terraform query` finds, and the provider's functions |
 //! | `cilium` | the Cilium of this release, and the patch that stands for it |
@@ -37,6 +37,7 @@ mod deletion_protection;
 mod destructive_plans;
 mod diagnostics;
 mod firewall;
+mod flux;
 mod functions;
 mod gate;
 mod ids;

@@ -8,11 +8,13 @@ mod talosconfig;
 mod user;
 mod validators;
 
+use talos::client::Identity;
 use talos::credentials;
+use talos::kubernetes::KubernetesClient;
 use tf_provider::{Diagnostic, Diagnostics, Value, path};
 use zeroize::Zeroizing;
 
-use crate::cluster::{Access, Api};
+use crate::cluster::{ADMIN_GROUP, Access, Api, RUN_LIFETIME};
 use crate::ids::MemberId;
 use crate::provider_data::ProviderData;
 
@@ -91,6 +93,19 @@ impl Issuer {
             client_certificate: client.crt,
             client_key: client.key,
         })
+    }
+
+    /// Returns an administrator's client for one run of the provider. It uses the load balancer,
+    /// because the record of `api_hostname` may not exist yet.
+    pub(crate) fn client(&self, user: &str) -> Result<KubernetesClient, Diagnostics> {
+        let secrets = &self.cluster.secrets;
+        let url = self.cluster.load_balancer.as_ref();
+        let url = url.ok_or_else(|| self.no_load_balancer())?;
+        let groups = [ADMIN_GROUP.to_owned()];
+        let client = credentials::kubernetes_certificate(secrets, user, &groups, RUN_LIFETIME)
+            .map_err(|error| self.failed(&error))?;
+        let identity = Identity::new(secrets.kubernetes_ca(), client.crt, client.key);
+        KubernetesClient::new(url, &identity).map_err(|error| self.failed(&error))
     }
 
     /// Returns a kubeconfig that has only the address and the CA of the Kubernetes API.

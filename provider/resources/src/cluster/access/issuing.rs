@@ -52,6 +52,8 @@ pub(crate) struct Access {
     pub(crate) secrets: SecretsBundle,
     /// The URL of the Kubernetes API, or `None` without a load balancer.
     pub(crate) endpoint: Option<String>,
+    /// The same URL without `api_hostname`.
+    pub(crate) load_balancer: Option<String>,
     /// Without a load balancer, these are the addresses of the control-plane nodes.
     pub(crate) talos_endpoints: Vec<String>,
     /// One node, because commands for the whole cluster, such as `talosctl health`, refuse several.
@@ -97,6 +99,7 @@ impl Access {
         Ok(Self {
             secrets: cluster.secrets().await?,
             endpoint: cluster.endpoint(),
+            load_balancer: (!state.api_address.is_empty()).then(|| endpoint(&state.api_address)),
             talos_endpoints,
             talos_node: first.and_then(|machine| Some(machine.private_ip?.to_string())),
             id: cluster.id,
@@ -140,6 +143,7 @@ impl Access {
             endpoint: client_endpoint(anchor, &address),
             talos_endpoints: vec![host(&url).to_owned()],
             talos_node: None,
+            load_balancer: Some(url),
         })
     }
 }
