@@ -134,7 +134,7 @@ impl Environment {
 
     /// Returns the names of the environments of the repository in `root`.
     pub fn names(root: &Path) -> Result<Vec<String>> {
-        let tree = Tree::from_folder(root)?;
+        let tree = Tree::from_parts_of_folder(root, &["environments"])?;
         Ok(Self::names_in(&tree)
             .into_iter()
             .map(str::to_owned)

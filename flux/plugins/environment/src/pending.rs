@@ -130,6 +130,28 @@ impl Environment {
         Some(self.tree.edited(files, &obsolete))
     }
 
+    /// Returns the generated files that steps of `apply` change, each with its new text unless it
+    /// goes. The files must be up to date before these steps.
+    pub fn edits_of(
+        &self,
+        steps: &[Step],
+        only: Option<&str>,
+    ) -> Result<BTreeMap<String, Option<String>>> {
+        let mut after = self.clone();
+        for step in steps {
+            after.take(step, only, None);
+        }
+        if after.deployed.applied == self.deployed.applied {
+            return Ok(BTreeMap::new());
+        }
+        after.check_changes()?;
+        let files = after.generated_files()?;
+        let obsolete = after.obsolete_besides(&files).into_iter();
+        let stale = files.into_iter().filter(|file| file.stale_line.is_some());
+        let texts = stale.map(|file| (file.path, Some(file.content)));
+        Ok(texts.chain(obsolete.map(|path| (path, None))).collect())
+    }
+
     /// Returns whether `apply` has a commit for a region.
     pub fn is_pending(&self, region: &str) -> bool {
         !self.changes(region).is_empty() || !self.overlap(region).is_empty()
@@ -141,10 +163,10 @@ impl Environment {
         regions.any(|region| self.is_pending(region))
     }
 
-    /// Returns the keys that take effect when these files replace those in the folder `base`.
-    pub fn changes_at_merge(&self, base: &Path) -> Result<Vec<KeyChange>> {
+    /// Returns the keys that take effect when these files replace those in `base`.
+    pub fn changes_at_merge(&self, base: &Tree) -> Result<Vec<KeyChange>> {
         let mut changes = Vec::new();
-        for (region, old) in read_values(&Tree::from_folder(base)?, self.name())?.1 {
+        for (region, old) in read_values(base, self.name())?.1 {
             if let Some(new) = self.deployed.applied.get(&region) {
                 changes.extend(old.changes(&new.values, &region));
             }
@@ -152,11 +174,11 @@ impl Environment {
         Ok(changes)
     }
 
-    /// Returns the keys whose deployed values differ from those in the folder `base`, although the
+    /// Returns the keys whose deployed values differ from those in `base`, although the
     /// file does not ask for the new value.
-    pub fn outdated_at_merge(&self, base: &Path) -> Result<BTreeSet<String>> {
+    pub fn outdated_at_merge(&self, base: &Tree) -> Result<BTreeSet<String>> {
         let mut keys = BTreeSet::new();
-        for (region, old) in read_values(&Tree::from_folder(base)?, self.name())?.1 {
+        for (region, old) in read_values(base, self.name())?.1 {
             if let Some(new) = self.deployed.applied.get(&region) {
                 keys.extend(old.outdated_keys(new, &self.values, &region));
             }

@@ -9,6 +9,8 @@ mod scheduling;
 mod traffic;
 mod workloads;
 
+use std::collections::HashMap;
+
 use inferadb_fleet::checks::{Checker, Subject, Violation};
 use inferadb_fleet::kubernetes::object::Object;
 use inferadb_go_compat::field_path::parse_path;
@@ -26,6 +28,45 @@ struct App<'c, 'a> {
     layer: Subject<'c>,
     /// All objects of the cluster.
     cluster: &'a [Subject<'c>],
+    index: &'a Index<'c>,
+}
+
+/// The objects of a cluster, so that the time for an app does not grow with the number of apps.
+#[derive(Default)]
+struct Index<'c> {
+    /// By the kind, the namespace and the name of what applies them.
+    by_applier: HashMap<[&'c str; 3], Vec<Subject<'c>>>,
+    by_namespace: HashMap<&'c str, Vec<Subject<'c>>>,
+    cluster_wide: Vec<&'c Object>,
+    /// The first with each kind and name.
+    by_name: HashMap<[&'c str; 2], &'c Object>,
+}
+
+impl<'c> Index<'c> {
+    fn new(subjects: &[Subject<'c>]) -> Self {
+        let mut index = Self::default();
+        for subject in subjects {
+            let object = subject.object;
+            let applied = index.by_applier.entry(key_of(subject.applied_by()));
+            applied.or_default().push(*subject);
+            let neighbors = index.by_namespace.entry(object.namespace());
+            neighbors.or_default().push(*subject);
+            if object.namespace().is_empty() || object.kind().contains("Clusterwide") {
+                index.cluster_wide.push(object);
+            }
+            let name = [object.kind(), object.name()];
+            index.by_name.entry(name).or_insert(object);
+        }
+        index
+    }
+
+    fn applied_by(&self, applier: &'c Object) -> &[Subject<'c>] {
+        (self.by_applier.get(&key_of(applier))).map_or(&[], Vec::as_slice)
+    }
+}
+
+fn key_of(object: &Object) -> [&str; 3] {
+    [object.kind(), object.namespace(), object.name()]
 }
 
 pub(super) fn find_obstacles<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
@@ -35,10 +76,9 @@ pub(super) fn find_obstacles<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
             .subjects()
             .filter(|it| it.cluster.name == cluster.name);
         let subjects: Vec<Subject<'c>> = subjects.collect();
-        let built = subjects
-            .iter()
-            .filter(|it| !cluster.fails_to_build(it.object));
-        for app in built.filter_map(|it| App::of(*it, &subjects)) {
+        let index = Index::new(&subjects);
+        let apps = (subjects.iter()).filter_map(|layer| App::of(*layer, &subjects, &index));
+        for app in apps.filter(|app| !cluster.fails_to_build(app.layer.object)) {
             obstacles.extend(app.forbidden_kinds());
             obstacles.extend(pods::obstacles(&app));
             obstacles.extend(policies::obstacles(&app));
@@ -61,7 +101,7 @@ pub(super) fn find_obstacles<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
 }
 
 impl<'c, 'a> App<'c, 'a> {
-    fn of(layer: Subject<'c>, cluster: &'a [Subject<'c>]) -> Option<Self> {
+    fn of(layer: Subject<'c>, cluster: &'a [Subject<'c>], index: &'a Index<'c>) -> Option<Self> {
         let object = layer.object;
         let name = object.name().strip_prefix("app-")?;
         let is_app = object.is("kustomize.toolkit.fluxcd.io", "Kustomization")
@@ -73,19 +113,18 @@ impl<'c, 'a> App<'c, 'a> {
             name,
             layer,
             cluster,
+            index,
         })
     }
 
     /// Returns the objects of its manifests, and of its rendered charts.
     fn objects(&self) -> impl Iterator<Item = Subject<'c>> + use<'c, 'a> {
-        let (layer, subjects) = (self.layer.object, self.cluster.iter().copied());
-        let own = subjects.clone().filter(move |it| it.applied_by() == layer);
-        let releases: Vec<&Object> = own
-            .clone()
-            .map(|it| it.object)
-            .filter(|it| it.kind() == "HelmRelease")
-            .collect();
-        own.chain(subjects.filter(move |it| releases.contains(&it.applied_by())))
+        let index = self.index;
+        let own = index.applied_by(self.layer.object).iter().copied();
+        let releases = own.clone().filter(|it| it.object.kind() == "HelmRelease");
+        own.chain(
+            releases.flat_map(move |release| index.applied_by(release.object).iter().copied()),
+        )
     }
 
     /// Returns its objects with pods, each with their template and the start of its fields' paths.
@@ -102,11 +141,11 @@ impl<'c, 'a> App<'c, 'a> {
     }
 
     fn unrendered_releases(&self) -> impl Iterator<Item = Subject<'c>> + use<'c, 'a> {
-        let cluster = self.cluster;
+        let index = self.index;
         let releases = self
             .objects()
             .filter(|it| it.object.kind() == "HelmRelease");
-        releases.filter(move |release| cluster.iter().all(|it| it.applied_by() != release.object))
+        releases.filter(move |release| index.applied_by(release.object).is_empty())
     }
 
     /// Returns whether it lacks `cluster_admin`.
@@ -114,15 +153,17 @@ impl<'c, 'a> App<'c, 'a> {
         self.layer.object.0["spec"]["serviceAccountName"].is_string()
     }
 
+    /// Returns the objects that decide which connections its pods may have.
     fn cluster_objects(&self) -> Vec<&'c Object> {
-        self.cluster.iter().map(|subject| subject.object).collect()
+        let own = self.index.by_namespace.get(self.name).into_iter().flatten();
+        let own = own.map(|subject| subject.object);
+        own.chain(self.index.cluster_wide.iter().copied()).collect()
     }
 
     /// Returns the objects of a kind in its namespace, also those that it does not apply itself.
     fn in_namespace(&self, kind: &'static str) -> impl Iterator<Item = Subject<'c>> + use<'c, 'a> {
-        let name = self.name;
-        let subjects = self.cluster.iter().copied();
-        subjects.filter(move |it| it.object.0["kind"] == kind && it.object.namespace() == name)
+        let subjects = self.index.by_namespace.get(self.name).into_iter().flatten();
+        subjects.copied().filter(move |it| it.object.kind() == kind)
     }
 
     /// Returns the `spec` of the autoscaler of a workload, or of the copy that Flagger runs.
@@ -136,8 +177,7 @@ impl<'c, 'a> App<'c, 'a> {
 
     /// Returns an object of the platform.
     fn platform(&self, kind: &str, name: &str) -> Option<&'c Json> {
-        let mut objects = self.cluster.iter().map(|subject| subject.object);
-        let found = objects.find(|object| object.0["kind"] == kind && object.name() == name);
+        let found = self.index.by_name.get(&[kind, name]);
         found.map(|object| &object.0)
     }
 

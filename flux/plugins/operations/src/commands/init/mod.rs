@@ -109,7 +109,7 @@ async fn open(root: &Path, args: &InitArgs) -> Result<Draft> {
             &root,
             &name,
             profile,
-            &Release::own()?.unwrap_or(Release::Local),
+            &Release::for_new_environment(&root)?,
         )?)
     })
     .await
