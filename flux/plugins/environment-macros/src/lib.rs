@@ -1,7 +1,12 @@
-//! The attribute `#[keys]`, for the structs of an environment's file.
+//! The attribute `#[keys]`, for the structs of an environment's file, and `built_from!`, for its
+//! key `release`.
+
+mod checkout;
+
+use std::path::PathBuf;
 
 use proc_macro::TokenStream;
-use quote::ToTokens as _;
+use quote::{ToTokens as _, quote};
 use syn::{Attribute, Error, Field, ItemStruct, parse_macro_input, parse_quote};
 
 /// Requires `#[change(VARIANT)]` on each field that is a key, with a variant of the enum `Change`
@@ -16,6 +21,24 @@ pub fn keys(_options: TokenStream, item: TokenStream) -> TokenStream {
     let mut output = item.into_token_stream();
     output.extend(errors.iter().map(Error::to_compile_error));
     output.into()
+}
+
+/// Expands to the HTTPS URL and the commit of the checkout that is compiled, as an
+/// `Option<(&str, &str)>`.
+///
+/// After a new commit, Cargo compiles only the program that has this macro again. With a build
+/// script, it would also compile all tests of that program.
+#[proc_macro]
+pub fn built_from(_input: TokenStream) -> TokenStream {
+    let folder = PathBuf::from(std::env::var_os("CARGO_MANIFEST_DIR").unwrap_or_default());
+    let origin = checkout::origin(&folder).map_or_else(
+        || quote!(None),
+        |(url, commit)| quote!(Some((#url, #commit))),
+    );
+    let files = checkout::watched_files(&folder);
+    let files = files.iter().filter_map(|file| file.to_str());
+    // Cargo watches included files. An unnamed constant does not get into the program.
+    quote!({ #(const _: &[u8] = include_bytes!(#files);)* #origin }).into()
 }
 
 fn declare(field: &mut Field) -> syn::Result<()> {

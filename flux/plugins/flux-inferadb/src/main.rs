@@ -41,6 +41,7 @@ enum Command {
 }
 
 fn main() -> ExitCode {
+    inferadb_fleet::release::set_built_from(inferadb_environment_macros::built_from!());
     let arguments: Vec<String> = std::env::args_os()
         .skip(1)
         .map(|word| word.to_string_lossy().into_owned())

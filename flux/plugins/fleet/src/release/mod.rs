@@ -22,7 +22,7 @@ use crate::repository::git::{enclosing_repository, git};
 use crate::repository::tree::Tree;
 use crate::runtime::cache::{Cache, write_atomically};
 use trusted::UsersGit;
-pub use trusted::{description_file, installed_folders};
+pub use trusted::{built_from, description_file, installed_folders, set_built_from};
 
 /// Marks a Flux source as a release.
 pub const ANNOTATION: &str = "inferadb.com/release";

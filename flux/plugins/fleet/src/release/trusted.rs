@@ -3,6 +3,7 @@
 
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
+use std::sync::OnceLock;
 
 use inferadb_terminal::process::{self, Scratch, find_on_path, path_from_env};
 use serde_json::Value;
@@ -10,6 +11,19 @@ use serde_json::Value;
 use crate::error::{Error, Result};
 
 const DESCRIPTION: &str = "release.json";
+
+static BUILT_FROM: OnceLock<Option<(&str, &str)>> = OnceLock::new();
+
+/// Records the URL and the commit that the program was built from. Only the last crate knows them,
+/// so that a new commit compiles no other crate again.
+pub fn set_built_from(origin: Option<(&'static str, &'static str)>) {
+    BUILT_FROM.get_or_init(|| origin);
+}
+
+/// Returns what [`set_built_from`] has recorded.
+pub fn built_from() -> Option<(&'static str, &'static str)> {
+    *BUILT_FROM.get()?
+}
 
 /// Returns the file in which the installer describes the release of the running plugin.
 pub fn description_file() -> std::io::Result<PathBuf> {
@@ -35,6 +49,7 @@ pub(super) fn is_installed_from(url: &str) -> bool {
         .chain(description_file())
         .filter_map(|file| serde_json::from_slice::<Value>(&std::fs::read(file).ok()?).ok())
         .any(|release| release["git"] == url || release["oci"] == url)
+        || built_from().is_some_and(|(own, _)| own == url)
 }
 
 /// Git with the user's credentials and network. It runs in an empty repository, so that only the

@@ -47,7 +47,9 @@ pub(crate) fn find(name: &str) -> Result<Release> {
         release.name() == name || (is_abbreviation && release.artifact().is_none())
     });
     match matches.as_slice() {
-        [] => Err(missing(name)),
+        [] => Release::built_from()
+            .filter(|own| name.len() >= MIN_ABBREVIATION && own.to_string().starts_with(name))
+            .ok_or_else(|| missing(name)),
         [only] => Ok(Release::Pinned(only.release.clone())),
         _ => Err(Error::new(format!("several releases start with `{name}`"))
             .next("Pass the whole commit.")),

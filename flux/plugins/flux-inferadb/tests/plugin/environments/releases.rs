@@ -105,3 +105,13 @@ fn the_file_of_an_environment_reaches_no_private_address() {
     let ran = Ran::new(&advised.output().unwrap());
     assert!(ran.err.contains("cannot reach"), "{ran:?}");
 }
+
+#[test]
+fn the_local_release_needs_the_repository_of_the_product() {
+    let user = User::new();
+    for profile in ["dev", "production"] {
+        let answers = user.answers(profile);
+        let answers = answers.replace(&user.release().to_string(), "local");
+        user.refuses(&format!("qa {answers}"), "only works in the product's own");
+    }
+}
