@@ -156,6 +156,10 @@ pub struct DiffArgs {
     /// version of a chart]
     #[arg(long, value_name = "KEY", value_delimiter = ',')]
     pub(crate) strip: Vec<String>,
+    /// For `plan`: compare exactly this revision with the working tree after the edits on standard
+    /// input, and print JSON that has the report of `--output` in `rendered`
+    #[arg(long, hide = true, conflicts_with = "new")]
+    pub(crate) for_plan: bool,
     #[command(flatten)]
     pub(crate) releases: ReleaseArgs,
     #[command(flatten)]

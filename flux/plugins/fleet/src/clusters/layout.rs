@@ -134,11 +134,7 @@ pub(super) fn hints(tree: &Tree) -> Vec<String> {
 }
 
 fn manifest_files(tree: &Tree) -> Vec<&str> {
-    let is_manifest = |path: &&str| super::manifests::is_manifest(path);
-    tree.files_below("")
-        .into_iter()
-        .filter(is_manifest)
-        .collect()
+    tree.configuration_files(super::manifests::is_manifest)
 }
 
 /// Whether Flux could build a folder. One with settings of other tools or a component of

@@ -16,11 +16,7 @@ pub(crate) struct File {
 /// Reads the manifests whose path and text pass `is_relevant`. Leaves out files that cannot be
 /// read, which the build reports.
 pub(crate) fn read(tree: &Tree, is_relevant: impl Fn(&str, &str) -> bool + Sync) -> Vec<File> {
-    let paths: Vec<&str> = tree
-        .files_below("")
-        .into_iter()
-        .filter(|path| is_manifest(path))
-        .collect();
+    let paths = tree.configuration_files(is_manifest);
     let read = |path: &&str| {
         let text = tree
             .text(path)

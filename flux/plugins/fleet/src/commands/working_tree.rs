@@ -7,7 +7,7 @@ use inferadb_terminal::output::{count, escape_line, print_warning};
 use crate::error::Result;
 use crate::repository::git::list_files;
 use crate::repository::tree::Tree;
-use crate::repository::untracked::ignored_by;
+use crate::repository::untracked::remove_ignored;
 
 /// The default branch of the remote. Unlike a pull request's, its `.gitignore` files are reviewed.
 const UPSTREAM: &str = "refs/remotes/origin/HEAD";
@@ -15,11 +15,11 @@ const UPSTREAM: &str = "refs/remotes/origin/HEAD";
 /// Returns the files that Git tracks or would track, without the untracked ones that `base` or the
 /// default branch ignores.
 pub(super) fn read(repository: &Path, base: Option<&str>) -> Result<Tree> {
-    let Some(listing) = list_files(repository)? else {
+    let Some(mut listing) = list_files(repository, &[])? else {
         return Tree::from_listing(repository, None);
     };
     let revisions: Vec<&str> = base.into_iter().chain([UPSTREAM]).collect();
-    let ignored = ignored_by(repository, &revisions)?;
+    let ignored = remove_ignored(repository, &mut listing, &revisions)?;
     if let Some(first) = ignored.first() {
         print_warning(&escape_line(&format!(
             "leaving out {} that `.gitignore` excludes on the base branch, such as `{first}`. To \
@@ -27,6 +27,5 @@ pub(super) fn read(repository: &Path, base: Option<&str>) -> Result<Tree> {
             count(ignored.len(), "untracked file")
         )));
     }
-    let files = listing.split('\0').filter(|file| !ignored.contains(*file));
-    Tree::from_listing(repository, Some(&files.collect::<Vec<_>>().join("\0")))
+    Tree::from_listing(repository, Some(listing))
 }

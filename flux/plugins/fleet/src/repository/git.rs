@@ -1,6 +1,5 @@
 //! Reads the files of a git repository.
 
-use std::io::{Seek as _, Write as _};
 use std::path::Path;
 use std::process::{Command, Stdio};
 
@@ -24,10 +23,21 @@ const VARIABLES: [&str; 11] = [
     "XDG_CONFIG_HOME",
 ];
 
-/// Runs a command of git that only reads, and returns its standard output. A repository can bring
-/// its own configuration, as an archive or as a bare repository in one of its folders, so
-/// everything by which that starts a program is off.
+/// Runs a command of git that only reads, and returns its standard output.
 pub fn git(repository: &Path, arguments: &[&str], input: Stdio) -> Result<Vec<u8>> {
+    let mut git = command(repository, arguments)?;
+    process::large_output(&mut git, input).map_err(|error| match error {
+        ProcessError::Failed { message, .. } => Error::Process(ProcessError::Failed {
+            command: format!("git {}", arguments.join(" ")),
+            message,
+        }),
+        other => other.into(),
+    })
+}
+
+/// Prepares such a command. A repository can bring its own configuration, as an archive or as a
+/// bare repository in one of its folders, so everything by which that starts a program is off.
+pub(super) fn command(repository: &Path, arguments: &[&str]) -> Result<Command> {
     let failed = |source| {
         Error::Process(ProcessError::Start {
             program: "git".to_owned(),
@@ -72,20 +82,18 @@ pub fn git(repository: &Path, arguments: &[&str], input: Stdio) -> Result<Vec<u8
             })?,
         )
         .args(arguments);
-    process::large_output(&mut git, input).map_err(|error| match error {
-        ProcessError::Failed { message, .. } => Error::Process(ProcessError::Failed {
-            command: format!("git {}", arguments.join(" ")),
-            message,
-        }),
-        other => other.into(),
-    })
+    Ok(git)
 }
 
 /// Returns whether git would check out this path. A commit or index that was built by hand can have
 /// any.
 pub(crate) fn is_valid_path(path: &str) -> bool {
-    path.split('/')
-        .all(|part| !matches!(part, "" | "." | "..") && !part.eq_ignore_ascii_case(".git"))
+    path.split('/').all(is_valid_name)
+}
+
+pub(super) fn is_valid_name(name: &str) -> bool {
+    name.len() > ".git".len()
+        || !(matches!(name, "" | "." | "..") || name.eq_ignore_ascii_case(".git"))
 }
 
 /// Returns the root of the repository that contains a folder.
@@ -96,26 +104,15 @@ pub fn enclosing_repository(folder: &Path) -> Option<&Path> {
         .find(|folder| folder.join(".git").exists())
 }
 
-/// Lists the files of a checkout that git tracks or would track, each terminated by NUL. Returns
-/// `None` outside of a repository.
-pub(crate) fn list_files(root: &Path) -> Result<Option<String>> {
-    let listed = git(
-        root,
-        &[
-            "ls-files",
-            "-z",
-            "--cached",
-            "--others",
-            "--exclude-standard",
-            "--",
-            ".",
-        ],
-        Stdio::null(),
-    );
-    match listed {
-        Ok(listed) => Ok(Some(
-            records(&listed).flat_map(|path| [path, "\0"]).collect(),
-        )),
+/// The header of an untracked file in [`list_files`]. The other headers have the same length.
+pub(super) const UNTRACKED: &str = "? ";
+
+/// Lists the files of a checkout that git tracks or would track: those below `paths`, or all if
+/// there are none. The untracked files come first. Returns `None` outside of a repository.
+pub(crate) fn list_files(root: &Path, paths: &[&str]) -> Result<Option<String>> {
+    let arguments = ["ls-files", "-z", "-t", "-co", "--exclude-standard", "--"];
+    match git(root, &[&arguments, paths].concat(), Stdio::null()) {
+        Ok(listed) => Ok(Some(text_of(listed))),
         Err(Error::Process(ProcessError::Failed { message, .. }))
             if message.contains("not a git repository") =>
         {
@@ -136,6 +133,14 @@ pub(super) fn records(listed: &[u8]) -> impl Iterator<Item = &str> {
         .split(|byte| *byte == 0)
         .filter_map(|record| str::from_utf8(record).ok())
         .filter(|record| !record.is_empty())
+}
+
+/// Returns the [`records`] as one text.
+fn text_of(listed: Vec<u8>) -> String {
+    String::from_utf8(listed).unwrap_or_else(|error| {
+        let records = records(error.as_bytes());
+        records.flat_map(|record| [record, "\0"]).collect()
+    })
 }
 
 /// Fails if a revision starts with the name of several references. Git prefers a tag, which anybody
@@ -196,108 +201,17 @@ pub(crate) fn is_committed(repository: &Path, file: &Path) -> bool {
     committed.is_some_and(|committed| std::fs::read(file).is_ok_and(|content| content == committed))
 }
 
-/// What a commit has below a folder, by path in that folder.
-#[derive(Default)]
-pub(crate) struct Commit {
-    pub(crate) files: Vec<(String, Vec<u8>)>,
-    /// Symbolic links with their targets.
-    pub(crate) links: Vec<(String, Vec<u8>)>,
-}
-
-/// Reads a commit below a folder (empty for all).
-pub(crate) fn read_commit(repository: &Path, commit: &str, folder: &str) -> Result<Commit> {
-    read_files(repository, commit, folder, |_| true)
-}
-
-/// Reads the files of a commit that `is_wanted` accepts, by their path in the repository.
-pub(super) fn read_files(
-    repository: &Path,
-    commit: &str,
-    folder: &str,
-    is_wanted: impl Fn(&str) -> bool,
-) -> Result<Commit> {
-    let pathspec = if folder.is_empty() { "." } else { folder };
-    let listed = git(
-        repository,
-        &["ls-tree", "-r", "-z", "--full-tree", commit, "--", pathspec],
-        Stdio::null(),
-    )?;
-    // MODE SP TYPE SP HASH TAB PATH. The mode of a regular file starts with 100, and that of a link
-    // with 120.
-    let entries: Vec<(&str, &str, bool)> = records(&listed)
-        .filter(|line| line.starts_with("100") || line.starts_with("120"))
-        .filter_map(|line| line.split_once('\t'))
-        .filter(|(_, path)| is_wanted(path))
-        .filter_map(|(meta, path)| Some((meta.rsplit(' ').next()?, path, meta.starts_with("120"))))
-        .collect();
-    if let Some((_, path, _)) = entries.iter().find(|(_, path, _)| !is_valid_path(path)) {
-        return Err(Error::Usage(format!(
-            "commit {commit} has the invalid path `{path}`, so Flux cannot check it out. Do not \
-             merge it: git does not create such commits."
-        )));
-    }
-    let contents = blobs(repository, entries.iter().map(|(hash, ..)| *hash))?;
-    let relative = |path: &str| match folder {
-        "" => Some(path.to_owned()),
-        folder => path
-            .strip_prefix(folder)
-            .and_then(|path| path.strip_prefix('/'))
-            .map(str::to_owned),
-    };
-    let mut read = Commit::default();
-    for ((_, path, is_link), content) in entries.into_iter().zip(contents) {
-        if is_link {
-            &mut read.links
-        } else {
-            &mut read.files
-        }
-        .extend(relative(path).map(|path| (path, content)));
-    }
-    Ok(read)
-}
-
-/// Returns the contents of blobs, in order.
-fn blobs<'h>(repository: &Path, hashes: impl Iterator<Item = &'h str>) -> Result<Vec<Vec<u8>>> {
-    let input = tempfile::tempfile().and_then(|mut file| {
-        for hash in hashes {
-            writeln!(file, "{hash}")?;
-        }
-        file.rewind()?;
-        Ok(file)
-    });
-    let input = input.map_err(|source| Error::Write {
-        path: std::env::temp_dir(),
-        source,
-    })?;
-    let missing = |why: &str| {
-        Error::Process(ProcessError::Failed {
-            command: "git cat-file --batch".to_owned(),
-            message: format!(
-                "{why}. If this is a partial clone, run `git fetch --refetch --no-filter`."
-            ),
-        })
-    };
-    // Depending on its version, git fails or reports the object as missing.
-    let output = match git(repository, &["cat-file", "--batch"], input.into()) {
-        Err(Error::Process(ProcessError::Failed { message, .. })) => {
-            return Err(missing(message.trim_end()));
-        }
-        output => output?,
-    };
-    let mut rest = output.as_slice();
-    let mut contents = Vec::new();
-    // HASH SP TYPE SP SIZE LF CONTENT LF
-    while let Some(end) = rest.iter().position(|byte| *byte == b'\n') {
-        let header = String::from_utf8_lossy(&rest[..end]).into_owned();
-        let size = header
-            .rsplit(' ')
-            .next()
-            .and_then(|size| size.parse::<usize>().ok());
-        let Some(content) = size.and_then(|size| rest.get(end + 1..end + 1 + size)) else {
-            return Err(missing(&header));
-        };
-        contents.push(content.to_vec());
-        rest = rest.get(end + 2 + content.len()..).unwrap_or_default();
-    }
-    Ok(contents)
+/// Lists the files of a commit below `paths`, or all if there are none, as
+/// `MODE SP TYPE SP ID TAB PATH NUL`.
+pub(super) fn list_commit(repository: &Path, commit: &str, paths: &[&str]) -> Result<String> {
+    let arguments = [
+        "--literal-pathspecs",
+        "ls-tree",
+        "-r",
+        "-z",
+        "--full-tree",
+        "--end-of-options",
+        commit,
+    ];
+    git(repository, &[&arguments, paths].concat(), Stdio::null()).map(text_of)
 }

@@ -1,6 +1,9 @@
 //! The files of a repository. Start with `tree`.
 
+mod blobs;
+mod file;
 pub mod git;
+mod line_endings;
 pub(crate) mod listing;
 pub mod location;
 pub(crate) mod settings_file;

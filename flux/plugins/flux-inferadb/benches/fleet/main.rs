@@ -1,6 +1,6 @@
 //! Compares the CPU time to build all clusters of a repository with that of `kubectl kustomize` and
 //! flate, and fails if a ratio exceeds its limit. Each round measures all programs, so that the
-//! load of the machine affects them equally.
+//! load of the machine affects them equally. `environment` measures the other offline commands.
 //!
 //! Run it with `make bench`, which builds the other programs.
 
@@ -11,6 +11,7 @@
     reason = "benchmark"
 )]
 
+mod environment;
 mod home_lab;
 mod repository;
 
@@ -36,6 +37,7 @@ fn main() -> ExitCode {
         &home_lab::create(80),
         &mut results,
     );
+    environment::measure(&mut results);
     ExitCode::from(u8::from(results.failed > 0))
 }
 

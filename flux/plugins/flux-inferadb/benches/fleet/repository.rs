@@ -254,7 +254,7 @@ impl Repository {
 
 /// Returns a command whose last line on standard error is the CPU time of a program and its
 /// children.
-fn timed(program: impl AsRef<OsStr>) -> Command {
+pub(crate) fn timed(program: impl AsRef<OsStr>) -> Command {
     let mut command = Command::new("bash");
     command
         .env("LC_ALL", "C")
@@ -264,7 +264,7 @@ fn timed(program: impl AsRef<OsStr>) -> Command {
     command
 }
 
-fn cpu_time(timed: &mut Command) -> Duration {
+pub(crate) fn cpu_time(timed: &mut Command) -> Duration {
     let output = timed
         .stdout(Stdio::null())
         .stderr(Stdio::piped())
@@ -276,7 +276,7 @@ fn cpu_time(timed: &mut Command) -> Duration {
     Duration::from_secs_f64(times.map(|seconds| seconds.parse::<f64>().unwrap()).sum())
 }
 
-fn output(command: &mut Command) -> String {
+pub(crate) fn output(command: &mut Command) -> String {
     let output = command.output().unwrap();
     assert!(
         output.status.success(),

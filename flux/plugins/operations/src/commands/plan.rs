@@ -9,7 +9,7 @@ use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::{print, print_error};
 
-use crate::clients::git::{BRANCH, Branch, Checkout, Draft};
+use crate::clients::git::{BRANCH, Branch, Checkout};
 use crate::clients::inventory::RepositoryArgs;
 use crate::clients::process::blocking;
 use crate::deployment::preview::{self, Format, Request};
@@ -148,7 +148,7 @@ pub(super) async fn show(
 async fn base(root: &Path, environment: &Environment, args: &ReportArgs) -> Result<String> {
     match &args.base {
         Some(base) => Ok(base.clone()),
-        None if !environment.profile().is_on_cloud() => Draft::head(root).await,
+        None if !environment.profile().is_on_cloud() => Checkout::head_or_empty(root).await,
         None => {
             Branch::fetch_head(root, BRANCH)
                 .await

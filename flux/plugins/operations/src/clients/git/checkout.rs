@@ -4,7 +4,7 @@ use std::path::Path;
 
 use inferadb_terminal::error::{Error, Result};
 
-use super::command::{committing, git, output};
+use super::command::{committing, git, including, output};
 use crate::clients::process::Program;
 use crate::output::count;
 
@@ -64,6 +64,42 @@ impl Checkout<'_> {
         .next(format!(
             "Commit and push your changes to `{branch}`, or run `git pull`."
         )))
+    }
+
+    /// Whether the working tree is known to have exactly the files of a revision.
+    pub(crate) async fn has_files_of(self, revision: &str) -> Result<bool> {
+        let staged = ["--cached", "--quiet", "--end-of-options", revision, "--"];
+        let status = self.git("status").args(["-z", "--untracked-files=normal"]);
+        // A change is usually among the deployed files, which spares Git a look at all others.
+        Ok(self.succeeds("diff-index", &staged).await
+            && self.uncommitted(&including(&DEPLOYED)).await?.is_empty()
+            && output(status).await.is_ok_and(|changes| changes.is_empty()))
+    }
+
+    /// In a partial clone, gets the contents in which a revision differs from the checkout. `diff`
+    /// does not fetch.
+    pub(crate) async fn download_files(self, revision: &str) -> Result<()> {
+        let promisors = ["--get-regexp", r"^remote\..*\.promisor$"];
+        if self.succeeds("config", &promisors).await {
+            let options = [
+                "--cached",
+                "--shortstat",
+                "--end-of-options",
+                revision,
+                "--",
+            ];
+            output(self.git("diff-index").args(options)).await?;
+        }
+        Ok(())
+    }
+
+    /// Returns `HEAD`, or the tree without files if the repository has no commit yet.
+    pub(crate) async fn head_or_empty(root: &Path) -> Result<String> {
+        let head = git(root, "rev-list").args(["--ignore-missing", "--max-count=1", "HEAD", "--"]);
+        if output(head).await?.is_empty() {
+            return output(git(root, "hash-object").args(["-t", "tree", "--stdin"])).await;
+        }
+        Ok("HEAD".to_owned())
     }
 
     /// Whether a commit is part of the checkout's history.

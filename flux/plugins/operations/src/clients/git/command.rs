@@ -8,7 +8,10 @@ use inferadb_terminal::error::Result;
 use crate::clients::process::Program;
 
 pub(super) fn git(root: &Path, command: &str) -> Program {
-    Program::git(root, command).timeout(Duration::from_mins(1))
+    Program::git(root, command)
+        // Otherwise, `status` rewrites the user's index.
+        .env("GIT_OPTIONAL_LOCKS", "0")
+        .timeout(Duration::from_mins(1))
 }
 
 /// Prepares a command that creates a commit. CI runners have no identity of their own.
@@ -23,6 +26,13 @@ pub(super) async fn committing(root: &Path, command: &str) -> Program {
         }
     }
     program
+}
+
+/// Returns pathspecs without those that exclude files. With one of these, Git walks all folders.
+pub(super) fn including(paths: &[impl AsRef<str>]) -> Vec<String> {
+    let paths = paths.iter().map(AsRef::<str>::as_ref);
+    let included = paths.filter(|path| !path.starts_with(":!"));
+    included.map(str::to_owned).collect()
 }
 
 pub(super) async fn output(git: Program) -> Result<String> {

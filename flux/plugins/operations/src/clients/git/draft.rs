@@ -6,8 +6,23 @@ use std::path::{Path, PathBuf};
 use inferadb_terminal::error::{Error, Result};
 use tempfile::TempDir;
 
-use super::command::{committing, git, output};
+use super::command::{committing, git, including, output};
 use crate::clients::process::{Program, blocking};
+
+/// The files that commands read or write in a draft. The others stay in its commit, but are not
+/// checked out. The first pattern matches the files in the root.
+const CHECKED_OUT: [&str; 10] = [
+    ":(glob)*",
+    ".github",
+    ".gitlab",
+    "apps",
+    "environments",
+    "flux",
+    "patches",
+    "secrets",
+    "terraform",
+    ":!flux/plugins",
+];
 
 pub(crate) struct Draft {
     root: PathBuf,
@@ -18,45 +33,43 @@ pub(crate) struct Draft {
 impl Draft {
     /// Starts with the files of a commit.
     pub(crate) async fn of_commit(root: &Path, commit: &str) -> Result<Self> {
-        let draft = Self::with_index(root, commit).await?;
-        draft.write_files().await
-    }
-
-    /// Starts with the files of the working tree that Git does not ignore.
-    pub(crate) async fn of_working_tree(root: &Path) -> Result<Self> {
-        let draft = Self::with_index(root, &Self::head(root).await?).await?;
-        output(draft.on_index("add").arg("--all")).await?;
-        draft.write_files().await
-    }
-
-    /// Returns `HEAD`, or a commit without files if the repository has no commit yet.
-    pub(crate) async fn head(root: &Path) -> Result<String> {
-        let head = git(root, "rev-list").args(["--ignore-missing", "--max-count=1", "HEAD", "--"]);
-        if !output(head).await?.is_empty() {
-            return Ok("HEAD".to_owned());
-        }
-        let draft = Self::with_index(root, "--empty").await?;
-        draft.commit("Empty", &[]).await
-    }
-
-    async fn with_index(root: &Path, commit: &str) -> Result<Self> {
-        let folder = blocking(|| {
-            TempDir::new().map_err(|error| Error::new(format!("cannot create a folder: {error}")))
-        });
-        let draft = Self {
-            root: root.to_owned(),
-            folder: folder.await?,
-        };
+        let draft = Self::empty(root).await?;
         output(draft.on_index("read-tree").arg(commit)).await?;
+        tokio::fs::create_dir(draft.tree())
+            .await
+            .map_err(|error| Error::file("create", &draft.tree(), error))?;
+        let files = draft.on_index("ls-files").args(["-z", "--"]);
+        let files = files.args(CHECKED_OUT).output().await?;
+        let check_out = draft.in_tree("checkout-index").args(["-z", "--stdin"]);
+        output(check_out.unconcealed_input(files)).await?;
         Ok(draft)
     }
 
-    async fn write_files(self) -> Result<Self> {
-        tokio::fs::create_dir(self.tree())
-            .await
-            .map_err(|error| Error::file("create", &self.tree(), error))?;
-        output(self.in_tree("checkout-index").arg("--all")).await?;
-        Ok(self)
+    /// Returns what [`Draft::list`] would for a commit of the working tree, but stores no object.
+    pub(crate) async fn list_working_tree(root: &Path, paths: &[String]) -> Result<String> {
+        let draft = Self::empty(root).await?;
+        let staged = ["--stage"].as_slice();
+        let changed = ["--modified", "--others", "--exclude-standard"].as_slice();
+        let hash = ["--add", "--remove", "--replace", "--info-only", "--stdin"].as_slice();
+        for (selection, action) in [(staged, ["--index-info"].as_slice()), (changed, hash)] {
+            let files = git(root, "ls-files").arg("-z").args(selection).arg("--");
+            let files = files.args(including(paths)).output().await?;
+            let update = draft
+                .on_index("update-index")
+                .args(["-z", "--no-split-index"]);
+            output(update.args(action).unconcealed_input(files)).await?;
+        }
+        draft.list(paths).await
+    }
+
+    async fn empty(root: &Path) -> Result<Self> {
+        let folder = blocking(|| {
+            TempDir::new().map_err(|error| Error::new(format!("cannot create a folder: {error}")))
+        });
+        Ok(Self {
+            root: root.to_owned(),
+            folder: folder.await?,
+        })
     }
 
     /// Runs a function that reads the files.

@@ -5,14 +5,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::path::Path;
 
 use inferadb_fleet::repository::tree::Tree;
 use inferadb_terminal::PAGES;
 use inferadb_terminal::error::{Error, ErrorKind, Result};
 use serde_json::Value as Json;
 
-use crate::clients::git::Draft;
 use crate::clients::inventory::Cluster;
 use crate::clients::kubernetes::{Kubernetes, kinds};
 use crate::clients::process::blocking;
@@ -87,14 +85,13 @@ pub(crate) async fn check(deployment: &Deployment, cluster: &Cluster) -> Result<
 
 /// Fails if a change of the repository's own tree would cut clients off. The release `local` deploys
 /// at the merge, so only the plan can check it.
-pub(super) async fn check_local(before: &Draft, after: &Draft) -> Result<()> {
-    let read = |root: &Path| {
-        let tree = Tree::from_folder(root).map_err(|it| Error::new(it.to_string()))?;
+pub(super) fn check_local(before: &Tree, after: &Tree) -> Result<()> {
+    let read = |tree: &Tree| {
         tree.has_file(SERVERS)
-            .then(|| Desired::read(&tree))
+            .then(|| Desired::read(tree))
             .transpose()
     };
-    let (Some(old), Some(new)) = (before.read(read).await?, after.read(read).await?) else {
+    let (Some(old), Some(new)) = (read(before)?, read(after)?) else {
         return Ok(());
     };
     let running = Running {

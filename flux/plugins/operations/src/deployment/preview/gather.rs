@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use inferadb_environment::{Environment, Region, Step};
+use inferadb_environment::{Environment, EnvironmentError, Region, Release, Step};
+use inferadb_fleet::repository::tree::Tree;
 use inferadb_terminal::error::Result;
 use sha2::{Digest as _, Sha256};
 
@@ -11,9 +12,12 @@ use super::report::{Cost, Format, NodeChange, Preview, RegionChanges};
 use super::resources::RootChanges;
 use super::text::budget_warning;
 use super::{notes, objects};
-use crate::clients::git::Draft;
+use crate::clients::git::{BRANCH, Checkout, Draft};
 use crate::clients::process::blocking;
-use crate::deployment::{Plans, take_steps};
+use crate::deployment::Plans;
+
+/// The folders from which an environment and its cost follow.
+const SETTINGS: [&str; 4] = ["environments", "flux", "patches", "terraform"];
 
 /// What a report is about.
 pub(crate) struct Request<'a> {
@@ -35,7 +39,7 @@ pub(crate) async fn gather(request: &Request<'_>) -> Result<Preview> {
         root, environment, ..
     } = request;
     let name = environment.name();
-    let after = Draft::of_working_tree(root).await?;
+    let inputs = Draft::list_working_tree(root, &input_paths(environment)).await?;
     let mut regions: Vec<&Region> = environment.permanent_regions().collect();
     regions.retain(|region| request.region.is_none_or(|only| only == region.name));
     regions.sort_by_key(|region| (region.name == environment.active_region(), &region.name));
@@ -45,7 +49,7 @@ pub(crate) async fn gather(request: &Request<'_>) -> Result<Preview> {
         is_offline: request.plans.is_none(),
         at_merge: Vec::new(),
         outdated: Vec::new(),
-        inputs: inputs_digest(&after, environment).await?,
+        inputs: hex::encode(Sha256::digest(inputs)),
         account: request.plans.and_then(RootChanges::of_account),
         regions: regions.iter().map(|it| changes_of(request, it)).collect(),
         flux: None,
@@ -56,34 +60,40 @@ pub(crate) async fn gather(request: &Request<'_>) -> Result<Preview> {
         return Ok(preview);
     };
 
-    let before = Draft::of_commit(root, base).await?;
-    let desired = environment.clone();
-    (preview.at_merge, preview.outdated) = before
-        .read(move |tree| {
-            let outdated = Vec::from_iter(desired.outdated_at_merge(tree)?);
-            Ok((desired.changes_at_merge(tree)?, outdated))
-        })
-        .await?;
+    let checkout = Checkout {
+        root,
+        branch: BRANCH,
+    };
+    checkout.download_files(base).await?;
+    let (folder, commit, desired) = (root.to_owned(), base.to_owned(), environment.clone());
     let is_local = |region: &&Region| environment.release(region).pinned().is_none();
-    if environment.settings().has_database() && regions.iter().any(is_local) {
-        super::database_upgrade::check_local(&before, &after).await?;
-    }
-    preview.notes = notes::of(environment, &preview);
+    let has_local_database = environment.settings().has_database() && regions.iter().any(is_local);
     // The objects of a removed region go with its cluster, not through Flux.
     let mut steps = environment.steps(request.region);
     steps.retain(|step| !matches!(step, Step::Forget(_)));
-    after
-        .edit(take_steps(name, &steps, request.region, None))
-        .await?;
-    if before.list(&[]).await? != after.list(&[]).await? {
+    let only = request.region.map(str::to_owned);
+    let (before, at_merge, outdated, edits) = blocking(move || {
+        let before = Tree::from_parts_of_commit(&folder, &commit, &SETTINGS)
+            .map_err(EnvironmentError::from)?;
+        let outdated = Vec::from_iter(desired.outdated_at_merge(&before)?);
+        let at_merge = desired.changes_at_merge(&before)?;
+        before.check_reads().map_err(EnvironmentError::from)?;
+        if has_local_database {
+            let after = desired.release_tree(&Release::Local)?;
+            super::database_upgrade::check_local(&before, &after)?;
+        }
+        let edits = desired.edits_of(&steps, only.as_deref())?;
+        Ok((before, at_merge, outdated, edits))
+    })
+    .await?;
+    (preview.at_merge, preview.outdated) = (at_merge, outdated);
+    preview.notes = notes::of(environment, &preview);
+    if !edits.is_empty() || !checkout.has_files_of(base).await? {
         let clusters: BTreeSet<_> = preview.regions.iter().map(|it| &it.cluster).collect();
-        let commit = after.commit("Plan", &[]).await?;
-        let (format, downloads) = (request.format, request.downloads);
-        let changes = objects::compare(root, [base, &commit], &clusters, format, downloads).await?;
-        preview.flux = Some(changes);
+        preview.flux = Some(objects::compare(request, base, &edits, &clusters).await?);
     }
     if environment.profile().is_on_cloud() {
-        add_sizes(environment, &regions, &before, &mut preview).await?;
+        add_sizes(environment, &regions, before, &mut preview).await?;
     }
     Ok(preview)
 }
@@ -103,9 +113,14 @@ fn changes_of(request: &Request<'_>, region: &Region) -> RegionChanges {
     }
 }
 
-/// Identifies the files from which a plan follows. It leaves out what `apply` itself commits, which
-/// includes the deletion of a removed region's root.
+/// Identifies the files from which a plan follows.
 pub(crate) async fn inputs_digest(files: &Draft, environment: &Environment) -> Result<String> {
+    let inputs = files.list(&input_paths(environment)).await?;
+    Ok(hex::encode(Sha256::digest(inputs)))
+}
+
+/// Leaves out what `apply` itself commits, which includes the deletion of a removed region's root.
+fn input_paths(environment: &Environment) -> Vec<String> {
     let name = environment.name();
     let regions = environment.regions().iter();
     let mut paths: Vec<String> = regions.map(|it| environment.region_folder(it)).collect();
@@ -119,20 +134,20 @@ pub(crate) async fn inputs_digest(files: &Draft, environment: &Environment) -> R
         ":!*.lock.hcl".to_owned(),
         ":!*.md".to_owned(),
     ]);
-    Ok(hex::encode(Sha256::digest(files.list(&paths).await?)))
+    paths
 }
 
 /// Adds the nodes and the cost, compared with what is deployed.
 async fn add_sizes(
     environment: &Environment,
     regions: &[&Region],
-    before: &Draft,
+    before: Tree,
     preview: &mut Preview,
 ) -> Result<()> {
     let name = environment.name().to_owned();
-    let is_new = before.list(&[environment.file()]).await?.is_empty();
-    let deployed = before.read(move |tree| {
-        let deployed = Environment::open(tree, &name)?.as_deployed()?;
+    let is_new = !before.has_file(&environment.file());
+    let deployed = blocking(move || {
+        let deployed = Environment::from_tree(&before, &name)?.as_deployed()?;
         Ok((deployed.estimate()?, deployed.regions().to_vec()))
     });
     let (cost, deployed) = match deployed.await {

@@ -73,7 +73,7 @@ pub(crate) struct ObjectChanges {
     #[serde(flatten)]
     rest: serde_json::Map<String, Json>,
     /// The same for people.
-    #[serde(skip)]
+    #[serde(default, skip_serializing)]
     pub(super) rendered: String,
 }
 
