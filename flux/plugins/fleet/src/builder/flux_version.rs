@@ -14,10 +14,11 @@ use crate::secrets::placeholder::PLACEHOLDER;
 
 /// The newest minor version of Flux 2 that this plugin knows. Used if a cluster's version is
 /// unknown or a range.
-pub(crate) const NEWEST: u32 = 9;
+pub(crate) const NEWEST: u32 = 10;
 
-/// The first minor version of Flux Operator 0 whose manifests contain [`NEWEST`].
-const FIRST_OPERATOR_WITH_NEWEST: u32 = 53;
+/// Minor versions of Flux 2, each with the first minor version of Flux Operator 0 whose manifests
+/// contain it.
+const FIRST_OPERATORS: [(u32, u32); 2] = [(9, 53), (NEWEST, 62)];
 
 /// Since kustomize-controller 1.9, which Flux 2.9 contains, variables without a value are errors.
 const FIRST_STRICT: u32 = 9;
@@ -255,9 +256,10 @@ fn newest_in_artifact(artifact: &str) -> Option<u32> {
         .next()?
         .parse()
         .ok()?;
-    let is_older =
-        repository.ends_with("/flux-operator-manifests") && minor < FIRST_OPERATOR_WITH_NEWEST;
-    is_older.then_some(NEWEST - 1)
+    let (missing, _) = FIRST_OPERATORS
+        .into_iter()
+        .find(|(_, first)| minor < *first)?;
+    (repository.ends_with("/flux-operator-manifests")).then_some(missing - 1)
 }
 
 /// Returns the newest minor version in a range such as `2.x`, `~2.8` or `>=2.7.0 <2.9.0`.

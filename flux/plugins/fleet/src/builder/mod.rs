@@ -34,7 +34,7 @@ use crate::runtime::parallel::{parallel_map, parallel_map_waiting};
 use cluster_build::ClusterBuild;
 use flux_version::FluxVersion;
 use guesses::Guesser;
-pub(crate) use post_build::is_substitution_disabled;
+pub(crate) use post_build::{is_decryption_disabled, is_substitution_disabled};
 
 /// What clusters are built from.
 pub(crate) struct Input<'i> {
@@ -322,7 +322,7 @@ impl Applier {
 }
 
 /// Whether Flux keeps an object up to date, which labels and annotations can disable.
-fn is_reconciled(object: &Object) -> bool {
+pub(crate) fn is_reconciled(object: &Object) -> bool {
     !object.is_ignored_by_flux() && !object.has_flux_setting("ssa", "ifnotpresent")
 }
 

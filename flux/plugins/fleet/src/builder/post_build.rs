@@ -180,7 +180,7 @@ fn decoy(
     }
 }
 
-fn is_decryption_disabled(object: &Object) -> bool {
+pub(crate) fn is_decryption_disabled(object: &Object) -> bool {
     object
         .annotation("kustomize.toolkit.fluxcd.io/decrypt")
         .is_some_and(|value| value.eq_ignore_ascii_case("disabled"))

@@ -9,9 +9,11 @@ mod api_versions;
 mod builds;
 mod chart_paths;
 mod charts;
+mod decryption;
 mod dependencies;
 mod dropped_files;
 mod findings;
+mod helm_repositories;
 mod inclusion;
 mod kustomization_files;
 mod network_policies;
@@ -20,6 +22,7 @@ mod order;
 mod ownership;
 mod patches;
 mod references;
+mod replicas;
 mod rules;
 mod schemas;
 mod selection;
@@ -49,6 +52,7 @@ use crate::repository::tree::Tree;
 use crate::schemas::Settings;
 pub(crate) use findings::{Answer, Finding, Report};
 pub(crate) use not_checked::NotChecked;
+pub(crate) use references::Previous;
 pub use rules::Rule;
 pub(crate) use rules::all_rules;
 pub(crate) use schemas::{ClusterSchemas, JsonSchemas};
@@ -75,6 +79,15 @@ pub(crate) struct Context<'c> {
     pub(crate) source_overrides: &'c SourceOverrides,
     /// The Kustomizations that no cluster includes.
     pub(crate) unreached: &'c [Unreached],
+    /// The clusters before the change, if there is one.
+    pub(crate) previous: &'c [Previous<'c>],
+}
+
+impl<'c> Context<'c> {
+    fn previous_of(&self, cluster: &Cluster) -> Option<&'c Previous<'c>> {
+        let mut clusters = self.previous.iter();
+        clusters.find(|previous| previous.name == cluster.name)
+    }
 }
 
 /// Gives the rules access to the context, and to results that several rules share.
@@ -218,12 +231,26 @@ impl<'c> Checker<'c> {
 /// Returns all objects that Flux applies to a cluster. The root Kustomization may not be among
 /// them.
 fn subjects(cluster: &Cluster) -> impl Iterator<Item = Subject<'_>> {
-    cluster.appliers().flat_map(move |applier| {
-        applier.objects().iter().map(move |object| Subject {
-            cluster,
-            applier,
-            object,
-        })
+    cluster
+        .appliers()
+        .flat_map(move |applier| subjects_of(cluster, applier))
+}
+
+/// Like [`subjects`], without those that Flux applies to other clusters.
+fn local_subjects(cluster: &Cluster) -> impl Iterator<Item = Subject<'_>> {
+    let appliers = cluster.appliers();
+    let local = appliers.filter(|applier| !applier.spec()["kubeConfig"].is_object());
+    local.flat_map(move |applier| subjects_of(cluster, applier))
+}
+
+fn subjects_of<'c>(
+    cluster: &'c Cluster,
+    applier: &'c Applier,
+) -> impl Iterator<Item = Subject<'c>> {
+    applier.objects().iter().map(move |object| Subject {
+        cluster,
+        applier,
+        object,
     })
 }
 

@@ -5,9 +5,10 @@
 
 use super::references::ReferenceType;
 use super::{
-    Checker, Violation, api_versions, builds, chart_paths, charts, dependencies, dropped_files,
-    inclusion, kustomization_files, network_policies, order, ownership, patches, references,
-    schemas, signatures, syntax, variables, versions, waivers,
+    Checker, Violation, api_versions, builds, chart_paths, charts, decryption, dependencies,
+    dropped_files, helm_repositories, inclusion, kustomization_files, network_policies, order,
+    ownership, patches, references, replicas, schemas, signatures, syntax, variables, versions,
+    waivers,
 };
 
 /// A rule that objects must follow.
@@ -116,6 +117,37 @@ static RULES: &[Rule] = &[
              Flux objects refer to their own namespace only",
         is_strict: false,
         check: |checker| references::find_missing(checker, ReferenceType::Source),
+    },
+    Rule {
+        id: "helm-repository",
+        requirement: "A HelmRepository has `type: oci` if and only if its URL starts with `oci://`",
+        is_strict: false,
+        check: helm_repositories::find_wrong_types,
+    },
+    Rule {
+        id: references::IN_USE,
+        requirement: "A change deletes no object that another one refers to. Only `diff` checks this",
+        is_strict: false,
+        check: references::find_deleted,
+    },
+    Rule {
+        id: "key",
+        requirement: "Secrets and ConfigMaps of the repository have the keys that pods and HelmReleases \
+             read",
+        is_strict: false,
+        check: references::find_missing_keys,
+    },
+    Rule {
+        id: "decryption",
+        requirement: "Flux decrypts all that SOPS has encrypted",
+        is_strict: false,
+        check: decryption::find_ciphertext,
+    },
+    Rule {
+        id: "replicas",
+        requirement: "A workload with an autoscaler or a Canary has no `replicas`, or 0",
+        is_strict: false,
+        check: replicas::find_contested,
     },
     Rule {
         id: "secret",

@@ -62,6 +62,10 @@ impl RuleSelection {
         (self.is_strict || !rule.is_strict) && !self.skipped.contains(rule.id)
     }
 
+    pub(super) fn includes_id(&self, id: &str) -> bool {
+        (self.all.iter()).any(|rule| rule.id == id && self.includes(rule))
+    }
+
     fn skip(&mut self, rule: &str) -> std::result::Result<(), String> {
         if !self.all.iter().any(|known| known.id == rule) {
             return Err(format!(

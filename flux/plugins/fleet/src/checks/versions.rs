@@ -70,6 +70,10 @@ pub(super) fn find_unpinned_charts<'c>(checker: &Checker<'c>) -> Vec<Violation<'
 fn unpinned_chart(object: &Object) -> Option<(&'static str, String)> {
     let spec = &object.0["spec"];
     match (object.group(), object.kind()) {
+        ("helm.toolkit.fluxcd.io", "HelmRelease") if spec["chart"]["kind"] == "OCIRepository" => {
+            let message = unpinned_reference(&spec["chart"]["spec"]["ref"])?;
+            Some(("spec.chart.spec.ref", message))
+        }
         ("helm.toolkit.fluxcd.io", "HelmRelease") if spec["chart"].is_object() => {
             let version = spec["chart"]["spec"]["version"]
                 .as_str()
@@ -90,21 +94,18 @@ fn unpinned_chart(object: &Object) -> Option<(&'static str, String)> {
             (!is_from_git && !is_one_version(version)).then(|| (path, message()))
         }
         ("source.toolkit.fluxcd.io", "OCIRepository") if contains_chart(spec) => {
-            let reference = &spec["ref"];
-            let tag = reference["tag"].as_str().unwrap_or_default();
-            let is_pinned = reference["digest"].is_string()
-                || (!tag.is_empty() && tag != "latest" && reference["semver"].is_null());
-            let version = reference["semver"].as_str().unwrap_or(tag);
-            let message = || {
-                format!(
-                    "{}. Set `ref.tag` to one version, such as `1.2.3`.",
-                    describe_version(version)
-                )
-            };
-            (!is_pinned).then(|| ("spec.ref", message()))
+            Some(("spec.ref", unpinned_reference(&spec["ref"])?))
         }
         _ => None,
     }
+}
+
+fn unpinned_reference(reference: &Value) -> Option<String> {
+    let tag = reference["tag"].as_str().unwrap_or_default();
+    let is_pinned = reference["digest"].is_string()
+        || (!tag.is_empty() && tag != "latest" && reference["semver"].is_null());
+    let version = describe_version(reference["semver"].as_str().unwrap_or(tag));
+    (!is_pinned).then(|| format!("{version}. Set `ref.tag` to one version, such as `1.2.3`."))
 }
 
 fn describe_version(version: &str) -> String {

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use inferadb_go_compat::field_path::PathSegment;
 
+use super::references::IN_USE;
 use super::{Checker, Violation};
 use crate::builder::Cluster;
 use crate::kubernetes::object::Object;
@@ -67,6 +68,8 @@ pub(super) fn find_invalid<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
                     format!("the waiver of `{id}` has no reason. Write it into the annotation.")
                 }
                 Some(rule) if !checker.context.rules.includes(rule) => continue,
+                // Only the change that deletes the object shows that the waiver is needed.
+                Some(rule) if rule.id == IN_USE => continue,
                 Some(rule)
                     if matches!(rule.id, "chart-value" | "chart-schema") && has_no_chart() =>
                 {

@@ -1,5 +1,6 @@
 //! Applies the rules to built clusters, for `validate` and `diff`.
 
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::rc::Rc;
@@ -8,7 +9,7 @@ use super::fleet_builder::FleetBuilder;
 use super::releases;
 use crate::analysis::unreached;
 use crate::builder::Cluster;
-use crate::checks::{self, ClusterSchemas, Context, JsonSchemas, Report, RuleSelection};
+use crate::checks::{self, ClusterSchemas, Context, JsonSchemas, Previous, Report, RuleSelection};
 use crate::cli::ReleaseArgs;
 use crate::error::Result;
 use crate::repository::tree::Tree;
@@ -24,7 +25,11 @@ pub(super) struct FleetChecks<'a> {
     pub(super) require_schemas: bool,
     /// Whether the repository has no other clusters than those that are checked.
     pub(super) has_all_clusters: bool,
+    pub(super) schemas: &'a ReadSchemas,
 }
+
+/// The schemas that a command has read and compiled, for each state of the fleet that it checks.
+pub(super) type ReadSchemas = RefCell<BTreeMap<Locations, Rc<ClusterSchemas>>>;
 
 /// Schemas that must be downloaded.
 pub(super) enum MissingSchemas {
@@ -38,6 +43,7 @@ impl FleetChecks<'_> {
         &self,
         tree: &Tree,
         clusters: &[Cluster],
+        previous: &[Previous<'_>],
     ) -> Result<(Report, Option<MissingSchemas>)> {
         let builder = self.builder;
         let tree = &tree.with_contents(&builder.external_values.secret_files);
@@ -63,6 +69,7 @@ impl FleetChecks<'_> {
             external: &builder.external_values.with_settings(tree)?,
             source_overrides: &builder.source_overrides(tree)?,
             unreached: &unreached,
+            previous,
         });
         Ok((report, missing))
     }
@@ -75,7 +82,7 @@ impl FleetChecks<'_> {
         clusters: &[Cluster],
     ) -> Result<(Vec<Rc<ClusterSchemas>>, Option<MissingSchemas>)> {
         let downloaded = folder.filter(|folder| folder.is_downloaded());
-        let mut read: BTreeMap<Locations, Rc<ClusterSchemas>> = BTreeMap::new();
+        let mut read = self.schemas.borrow_mut();
         let mut schemas = Vec::new();
         let mut missing = BTreeSet::new();
         for cluster in clusters {

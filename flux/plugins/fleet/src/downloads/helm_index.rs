@@ -8,7 +8,6 @@ use fluent_uri::{Uri, UriRef};
 use inferadb_go_compat::yaml::{self, Kind, Node};
 
 use super::Downloads;
-use super::oci::{OciReference, repository_url};
 use super::store::{sha256, verify};
 use super::versions::{highest, is_exact};
 use crate::error::{Error, Result};
@@ -43,11 +42,14 @@ impl Downloads {
         version: &str,
     ) -> Result<Vec<u8>> {
         let Entry { url, digest, .. } = self.entry(repository, name, version)?;
-        if url.starts_with("oci://")
-            && let Some((url, tag)) = url.rsplit_once(':')
-        {
-            let tag = OciReference::Tag(tag.to_owned());
-            return self.oci_chart(&repository_url(url, false), &tag);
+        // Helm's CLI follows such an address, but source-controller only has an HTTP client for it.
+        if let Some((registry, _)) = url.rsplit_once('/').filter(|_| url.starts_with("oci://")) {
+            return Err(Error::Absent(format!(
+                "the index of {} has `{name}` at an `oci://` address, which Flux cannot follow. In \
+                 the HelmRepository, set `type: oci` and `url: {}`.",
+                without_credentials(repository),
+                without_credentials(registry)
+            )));
         }
         let index_url = index_url(repository);
         let resolve = || {

@@ -41,8 +41,7 @@ pub(crate) fn chart_reference(
                 path: name,
             })
         }
-        Definition::OciRepository(source) => {
-            let spec = &source.0["spec"];
+        Definition::OciRepository { spec, object } => {
             let name = spec["url"]
                 .as_str()
                 .unwrap_or_default()
@@ -51,14 +50,11 @@ pub(crate) fn chart_reference(
                 .next()
                 .unwrap_or_default();
             if name.is_empty() {
-                return Err(format!("OCIRepository {} has no `url`", source.name()));
+                return Err(format!("{} has no `url`", object.id()));
             }
             let reference = OciReference::of_source(&spec["ref"]);
             if !reference.is_valid() {
-                return Err(format!(
-                    "OCIRepository {} has no valid digest",
-                    source.name()
-                ));
+                return Err(format!("{} has no valid digest", object.id()));
             }
             let version = match reference {
                 // A tag next to a digest says which version it is.
@@ -89,7 +85,7 @@ pub(crate) fn chart_repository<'c>(
                 .sources
                 .spec(&source_name(&spec["sourceRef"], namespace))?,
         )),
-        Definition::OciRepository(source) => Some(("OCIRepository", &source.0["spec"])),
+        Definition::OciRepository { spec, .. } => Some(("OCIRepository", spec)),
     }
 }
 
@@ -117,9 +113,7 @@ pub(crate) fn chart_origin(cluster: &Cluster, release: &Object) -> Option<ChartO
         )
     };
     Some(match definition(cluster, release).ok()? {
-        Definition::OciRepository(source) => {
-            ChartOrigin::Repository(name(&source.0["spec"]["url"])?)
-        }
+        Definition::OciRepository { spec, .. } => ChartOrigin::Repository(name(&spec["url"])?),
         Definition::HelmChart { spec, .. }
             if spec["sourceRef"]["kind"]
                 .as_str()
@@ -145,11 +139,9 @@ pub(crate) fn chart_origin(cluster: &Cluster, release: &Object) -> Option<ChartO
 /// The object or field that defines a release's chart.
 enum Definition<'c> {
     /// The `spec` of a HelmChart.
-    HelmChart {
-        spec: &'c Value,
-        namespace: &'c str,
-    },
-    OciRepository(&'c Object),
+    HelmChart { spec: &'c Value, namespace: &'c str },
+    /// The `spec` of an OCIRepository, and that object or the HelmRelease with its template.
+    OciRepository { spec: &'c Value, object: &'c Object },
 }
 
 fn definition<'c>(
@@ -157,6 +149,12 @@ fn definition<'c>(
     release: &'c Object,
 ) -> std::result::Result<Definition<'c>, String> {
     let spec = &release.0["spec"];
+    if spec["chart"]["kind"] == "OCIRepository" {
+        return Ok(Definition::OciRepository {
+            spec: &spec["chart"]["spec"],
+            object: release,
+        });
+    }
     if spec["chart"]["spec"].is_object() {
         return Ok(Definition::HelmChart {
             spec: &spec["chart"]["spec"],
@@ -179,7 +177,10 @@ fn definition<'c>(
                 && object.name() == name
         });
     match (kind, object) {
-        ("OCIRepository", Some(source)) => Ok(Definition::OciRepository(source)),
+        ("OCIRepository", Some(object)) => Ok(Definition::OciRepository {
+            spec: &object.0["spec"],
+            object,
+        }),
         ("HelmChart", Some(chart)) => Ok(Definition::HelmChart {
             spec: &chart.0["spec"],
             namespace: chart.namespace(),
@@ -202,12 +203,10 @@ pub(super) fn find_chart(
     let chart = find_files(cluster, release, charts, input, artifacts)?;
     let metadata = match definition(cluster, release).map_err(Error::NotRendered)? {
         Definition::HelmChart { spec, .. } => chart_version::of_helm_chart(spec),
-        Definition::OciRepository(_) if cluster.flux.ignores_chart_digests => None,
-        Definition::OciRepository(source) => {
+        Definition::OciRepository { .. } if cluster.flux.ignores_chart_digests => None,
+        Definition::OciRepository { spec, .. } => {
             let downloaded = || charts.download(cluster, release)?.ok()?.digest;
-            let pinned = source.0["spec"]["ref"]["digest"]
-                .as_str()
-                .map(str::to_owned);
+            let pinned = spec["ref"]["digest"].as_str().map(str::to_owned);
             Some(chart_version::of_digest(
                 pinned.or_else(downloaded).as_deref(),
             ))
@@ -236,7 +235,10 @@ fn find_files(
                 ignore_missing_values_files: spec["ignoreMissingValuesFiles"] == true,
             }
         }
-        Definition::OciRepository(source) => {
+        Definition::OciRepository { object, .. } if object.is_helm_release() => {
+            ChartOptions::default()
+        }
+        Definition::OciRepository { object: source, .. } => {
             // The folder that replaces an OCIRepository is the chart itself.
             let key = format!("OCIRepository/{}/{}", source.namespace(), source.name());
             if input.source_overrides.contains_key(&key) {

@@ -16,6 +16,7 @@ mod release_id;
 mod release_renderer;
 mod self_contained;
 pub(crate) mod served_apis;
+mod storage;
 mod strvals;
 mod template;
 mod values;

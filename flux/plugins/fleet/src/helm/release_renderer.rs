@@ -16,6 +16,7 @@ use super::names;
 use super::objects::{self, ReleaseObjects};
 use super::release_id::{release_name, release_namespace};
 use super::served_apis;
+use super::storage;
 use super::template::{Helm, Request};
 use super::values::{ComposedValues, SecretValues, compose_values, schema_validation};
 use crate::builder::{Applier, Built, Cluster, Input};
@@ -28,7 +29,7 @@ use crate::runtime::cache::Cache;
 use crate::runtime::parallel::parallel_map;
 
 /// Part of each cache key. Change it when the same input renders differently.
-const CACHE_FORMAT: &str = "helm 4";
+const CACHE_FORMAT: &str = "helm 5";
 
 /// How often a release is rendered again because other releases add APIs that its chart asks for.
 const MAX_REPETITIONS: usize = 3;
@@ -327,6 +328,7 @@ impl ReleaseRenderer {
                         Error::Helm(message) => message,
                         other => other.to_string(),
                     })?;
+            storage::check_size(request, &output)?;
             cache.put(&key, &output);
             Ok(output.into())
         });

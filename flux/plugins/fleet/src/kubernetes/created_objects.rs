@@ -197,7 +197,7 @@ fn created_secrets(object: &Object) -> Vec<String> {
 
 /// Returns the name of the Secret of an ExternalSecret, unless it only writes to an existing one,
 /// or to none.
-fn external_secret_target<'s>(spec: &'s Value, name: &'s str) -> Option<&'s str> {
+pub(crate) fn external_secret_target<'s>(spec: &'s Value, name: &'s str) -> Option<&'s str> {
     let target = &spec["target"];
     let creates = !matches!(target["creationPolicy"].as_str(), Some("Merge" | "None"));
     creates.then(|| text(&target["name"]).unwrap_or(name))

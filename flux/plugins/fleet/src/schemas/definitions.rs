@@ -15,6 +15,7 @@ use crate::error::{Error, Result};
 use crate::kubernetes::object::Object;
 
 /// The definition of an object's kind.
+#[derive(Clone)]
 pub(crate) enum Definition {
     Version(Rc<Version>),
     /// The definition does not serve the object's version, but these.
@@ -28,6 +29,8 @@ pub(crate) struct Definitions {
     documents: RefCell<HashMap<usize, Rc<Vec<Value>>>>,
     /// By a hash of the definition, and the API version.
     versions: RefCell<HashMap<(u64, String), Rc<Version>>>,
+    /// What the files define, by API version and kind.
+    kinds: RefCell<HashMap<[String; 2], Option<Definition>>>,
 }
 
 struct File {
@@ -48,6 +51,7 @@ impl Definitions {
             files,
             documents: RefCell::default(),
             versions: RefCell::default(),
+            kinds: RefCell::default(),
         })
     }
 
@@ -76,18 +80,24 @@ impl Definitions {
                 .version(&definition.0, object, &definition.id().to_string())
                 .map(Some);
         }
+        let key = [object.api_version(), kind].map(str::to_owned);
+        if let Some(definition) = self.kinds.borrow().get(&key) {
+            return Ok(definition.clone());
+        }
+        let mut definition = None;
         for (position, file) in self.files.iter().enumerate() {
             if !file.groups.contains(group) || !file.text.contains(kind) {
                 continue;
             }
             let documents = self.documents(position, file)?;
             if let Some(document) = documents.iter().find(|one| defines(one)) {
-                return self
-                    .version(document, object, &file.path.display().to_string())
-                    .map(Some);
+                let location = file.path.display().to_string();
+                definition = Some(self.version(document, object, &location)?);
+                break;
             }
         }
-        Ok(None)
+        self.kinds.borrow_mut().insert(key, definition.clone());
+        Ok(definition)
     }
 
     /// Returns a defined kind with the object's API version and a similar name. `is_similar`

@@ -161,7 +161,7 @@ pub(crate) fn mask_object(object: &mut Value) {
         .into_iter()
         .flatten()
     {
-        let Some(bytes) = value.as_str().and_then(|text| STANDARD.decode(text).ok()) else {
+        let Some(bytes) = decode(value) else {
             continue;
         };
         let formats = [
@@ -178,6 +178,11 @@ pub(crate) fn mask_object(object: &mut Value) {
             *value = json!(STANDARD.encode(masked));
         }
     }
+}
+
+/// Decodes a value in the `data` of a Secret. kustomize breaks long ones into lines.
+pub(crate) fn decode(value: &Value) -> Option<Vec<u8>> {
+    STANDARD.decode(value.as_str()?.replace('\n', "")).ok()
 }
 
 /// Returns the fingerprint of the encrypted numbers and booleans, if there are any and no

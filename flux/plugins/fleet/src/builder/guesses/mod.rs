@@ -169,11 +169,15 @@ fn missing_variable(applier: &Applier) -> Option<&str> {
     }
 }
 
-/// Returns the newest minor version whose manifests a file of the repository downloads.
+/// Returns the newest minor version whose manifests a file of the repository has or downloads. The
+/// clusters of a fleet usually run the same one.
 fn mentioned_flux(tree: &Tree) -> Option<(u32, String)> {
+    const COMPONENTS: &str = "/gotk-components.yaml";
     static URL: LazyLock<Option<Regex>> =
         LazyLock::new(|| Regex::new(r"fluxcd/flux2[/.?]\S*(?:ref=|download/)v2\.([0-9]+)").ok());
-    let files = manifests::read(tree, |_, text| text.contains("fluxcd/flux2"));
+    let files = manifests::read(tree, |path, text| {
+        !path.ends_with(COMPONENTS) && text.contains("fluxcd/flux2")
+    });
     let minor = |file: manifests::File| {
         // Unlike the text, the objects have no comments.
         let text: String = file
@@ -190,5 +194,12 @@ fn mentioned_flux(tree: &Tree) -> Option<(u32, String)> {
             .ok()?;
         Some((minor, file.path))
     };
-    files.into_iter().filter_map(minor).max()
+    let bootstrapped = tree.configuration_files(|path| path.ends_with(COMPONENTS));
+    let bootstrapped = bootstrapped.into_iter().filter_map(|path| {
+        let flux = FluxVersion::of_file(&tree.text(path).ok()?);
+        flux.is_known().then(|| (flux.minor(), path.to_owned()))
+    });
+    (files.into_iter().filter_map(minor))
+        .chain(bootstrapped)
+        .max()
 }

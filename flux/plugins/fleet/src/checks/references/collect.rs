@@ -4,7 +4,7 @@ use inferadb_go_compat::field_path::{PathSegment, parse_path, value_at, visit_va
 use serde_json::Value;
 
 use super::ReferenceType;
-use crate::kubernetes::object::{FLUX_GENERATOR_GROUP, FLUX_SOURCE_GROUP, Object};
+use crate::kubernetes::object::{FLUX_GENERATOR_GROUP, FLUX_SOURCE_GROUP, Object, ObjectId};
 
 pub(in crate::checks) struct Reference {
     pub(in crate::checks) reference_type: ReferenceType,
@@ -18,6 +18,15 @@ pub(in crate::checks) struct Reference {
 }
 
 impl Reference {
+    pub(super) fn id(&self) -> ObjectId {
+        ObjectId {
+            group: self.group.clone(),
+            kind: self.kind.clone(),
+            namespace: self.namespace.clone(),
+            name: self.name.clone(),
+        }
+    }
+
     pub(in crate::checks) fn is_for_variables(&self) -> bool {
         self.path
             .starts_with(&parse_path("spec.postBuild.substituteFrom"))
@@ -52,6 +61,83 @@ pub(in crate::checks) fn collect(object: &Object) -> Vec<Reference> {
         collector.add_pod_references(path);
     }
     collector.references
+}
+
+/// Returns further references. Controllers and charts often create their objects, so a missing
+/// one only counts if a change deletes it.
+pub(super) fn collect_further(object: &Object) -> Vec<Reference> {
+    const SERVICE: (&str, &str) = ("", "Service");
+    const SECRET: (&str, &str) = ("", "Secret");
+    const NETWORKING: &str = "networking.k8s.io";
+    const GATEWAY: &str = "gateway.networking.k8s.io";
+    const RBAC: &str = "rbac.authorization.k8s.io";
+    const STORE: (&str, &str) = ("external-secrets.io", "SecretStore");
+    // The end of the path of a name, with the group and the kind unless the reference has its own.
+    let fields: &[(&str, (&str, &str))] = match (object.group(), object.kind()) {
+        _ if pod_spec_path(object).is_some() => &[
+            (
+                "persistentVolumeClaim.claimName",
+                ("", "PersistentVolumeClaim"),
+            ),
+            ("spec.runtimeClassName", ("node.k8s.io", "RuntimeClass")),
+        ],
+        (NETWORKING, "Ingress") => &[
+            ("service.name", SERVICE),
+            ("tls.secretName", SECRET),
+            ("spec.ingressClassName", (NETWORKING, "IngressClass")),
+        ],
+        (GATEWAY, _) => &[
+            ("backendRefs.name", SERVICE),
+            ("certificateRefs.name", SECRET),
+            ("spec.gatewayClassName", (GATEWAY, "GatewayClass")),
+        ],
+        (RBAC, _) => &[("roleRef.name", (RBAC, "Role"))],
+        ("autoscaling" | "keda.sh", _) => &[("scaleTargetRef.name", ("apps", "Deployment"))],
+        ("flagger.app", "Canary") => &[("targetRef.name", ("apps", "Deployment"))],
+        ("external-secrets.io", "ExternalSecret") => &[("secretStoreRef.name", STORE)],
+        ("notification.toolkit.fluxcd.io", "Alert") => &[(
+            "providerRef.name",
+            ("notification.toolkit.fluxcd.io", "Provider"),
+        )],
+        _ => return Vec::new(),
+    };
+    let mut references = Vec::new();
+    visit_values(&object.0, &mut Vec::new(), &mut |path, value| {
+        let (Some(name), Some((PathSegment::Key(key), parent))) =
+            (value.as_str(), path.split_last())
+        else {
+            return;
+        };
+        let outer = parent.iter().rev().find_map(|segment| match segment {
+            PathSegment::Key(key) => Some(key.as_str()),
+            PathSegment::Index(_) => None,
+        });
+        let is_field = |field: &str| {
+            field
+                .strip_suffix(key.as_str())
+                .and_then(|rest| rest.strip_suffix('.'))
+                == outer
+        };
+        let Some((_, (group, kind))) = fields
+            .iter()
+            .find(|(field, _)| outer.is_some() && is_field(field))
+        else {
+            return;
+        };
+        let own = |key: &str| value_at(&object.0, parent)[key].as_str();
+        let kind = own("kind").unwrap_or(kind);
+        let is_cluster_scoped = kind.starts_with("Cluster") || kind.ends_with("Class");
+        let namespace = own("namespace").unwrap_or(object.namespace());
+        references.push(Reference {
+            reference_type: ReferenceType::Further,
+            group: own("group").unwrap_or(group).to_owned(),
+            kind: kind.to_owned(),
+            namespace: if is_cluster_scoped { "" } else { namespace }.to_owned(),
+            name: name.to_owned(),
+            path: path.to_vec(),
+        });
+    });
+    references
 }
 
 /// Returns the other namespaces that a Flux object refers to, with their fields. `sourceRef` and

@@ -52,6 +52,21 @@ impl ExistingObjects {
                 object.name(),
             );
             existing.created.add(object);
+            if object.is("flagger.app", "Canary") {
+                // Flagger creates the Services of its target, and the copy that serves.
+                let (spec, namespace) = (&object.0["spec"], object.namespace());
+                let target = spec["targetRef"]["name"].as_str().unwrap_or_default();
+                let service = spec["service"]["name"].as_str().unwrap_or(target);
+                for suffix in ["", "-primary", "-canary"] {
+                    existing.add("", "Service", namespace, &format!("{service}{suffix}"));
+                }
+                existing.add(
+                    "apps",
+                    "Deployment",
+                    namespace,
+                    &format!("{target}-primary"),
+                );
+            }
             if object.is("", "PersistentVolume") {
                 // A claim can bind to this volume by its class name, even if no such StorageClass
                 // exists.

@@ -1,7 +1,9 @@
 //! Rules about references: each checks that the objects exist that one type of reference names.
 
 mod collect;
+mod deleted;
 mod existing;
+mod keys;
 
 use std::collections::BTreeSet;
 
@@ -14,7 +16,10 @@ use crate::kubernetes::object::Object;
 use crate::secrets::placeholder::PLACEHOLDER;
 use collect::other_namespaces;
 pub(super) use collect::{Reference, collect};
+pub(crate) use deleted::Previous;
+pub(super) use deleted::{IN_USE, find_deleted};
 use existing::ExistingObjects;
+pub(super) use keys::find_missing_keys;
 
 /// The type of a reference. Each has a rule of its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,6 +33,8 @@ pub(super) enum ReferenceType {
     Gateway,
     PriorityClass,
     StorageClass,
+    /// Only checked if a change deletes the object.
+    Further,
 }
 
 impl ReferenceType {
@@ -42,6 +49,7 @@ impl ReferenceType {
             ReferenceType::Gateway => "gateway",
             ReferenceType::PriorityClass => "priority-class",
             ReferenceType::StorageClass => "storage-class",
+            ReferenceType::Further => IN_USE,
         }
     }
 }
@@ -65,6 +73,7 @@ pub(super) fn find_missing<'c>(
 }
 
 fn find_all_missing<'c>(checker: &Checker<'c>) -> MissingReferences<'c> {
+    let rules = checker.context.rules;
     let mut missing = Vec::new();
     for cluster in checker.context.clusters {
         let existing = ExistingObjects::of(cluster, checker.context);
@@ -87,6 +96,7 @@ fn find_all_missing<'c>(checker: &Checker<'c>) -> MissingReferences<'c> {
             for reference in collect(subject.object)
                 .into_iter()
                 .filter(|reference| !reference.name.is_empty())
+                .filter(|reference| rules.includes_id(reference.reference_type.rule()))
             {
                 if let Some(violation) = check(checker, subject, &reference, &existing)
                     && (!reference.is_for_variables()

@@ -4,6 +4,9 @@
 //! The table is YAML, and has the `spec` of each kind. A field with `!` is required. Its type is a
 //! mapping of fields, `{KEY: TYPE}` for any keys, `[TYPE]`, `string`, `integer`, `boolean`,
 //! `duration`, `any`, `one of VALUES`, or `matches PATTERN`.
+//!
+//! The table is that of the Flux version that InferaDB runs. `newer_flux_fields.txt` has what the
+//! newest version adds: kinds, and fields of `spec` that replace those of the same name.
 
 use std::sync::LazyLock;
 
@@ -12,9 +15,11 @@ use inferadb_go_compat::{re2, yaml};
 use serde_json::{Map, Value, json};
 
 use super::messages::field_name;
+use crate::builder::flux_version::NEWEST;
 use crate::kubernetes::object::Object;
 
 const TABLE: &str = include_str!("flux_fields.txt");
+const NEWER_TABLE: &str = include_str!("newer_flux_fields.txt");
 /// Stands for every key of a mapping.
 const ANY_KEY: &str = "KEY";
 const DURATION: &str = r"^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$";
@@ -37,8 +42,23 @@ const METADATA: [&str; 15] = [
 ];
 
 /// The API version, the kind and the type of `spec`.
-static KINDS: LazyLock<Vec<(String, String, Value)>> = LazyLock::new(|| {
-    let Ok(Value::Object(table)) = yaml::parse_one(TABLE).map(|node| node.to_json()) else {
+type Kinds = Vec<(String, String, Value)>;
+
+static KINDS: LazyLock<Kinds> = LazyLock::new(|| read(TABLE));
+static NEWER_KINDS: LazyLock<Kinds> = LazyLock::new(|| {
+    let mut kinds = KINDS.clone();
+    for (version, kind, spec) in read(NEWER_TABLE) {
+        let is_same = |old: &&mut (String, String, Value)| old.0 == version && old.1 == kind;
+        match (kinds.iter_mut().find(is_same), spec) {
+            (Some((_, _, Value::Object(fields))), Value::Object(newer)) => fields.extend(newer),
+            (_, spec) => kinds.insert(0, (version, kind, spec)),
+        }
+    }
+    kinds
+});
+
+fn read(table: &str) -> Kinds {
+    let Ok(Value::Object(table)) = yaml::parse_one(table).map(|node| node.to_json()) else {
         return Vec::new();
     };
     let kind = |(key, spec): (String, Value)| {
@@ -46,7 +66,7 @@ static KINDS: LazyLock<Vec<(String, String, Value)>> = LazyLock::new(|| {
             .map(|(version, kind)| (version.to_owned(), kind.to_owned(), spec))
     };
     table.into_iter().filter_map(kind).collect()
-});
+}
 
 /// A field that the API server refuses. The message never contains its value, which may be secret.
 pub(super) struct Mismatch {
@@ -56,12 +76,32 @@ pub(super) struct Mismatch {
     pub(super) is_unknown: bool,
 }
 
-/// Returns what is wrong with an object, or `None` if it is not Flux's.
-pub(super) fn check(object: &Object) -> Option<Vec<Mismatch>> {
-    let group = object.group();
-    if !group.contains("flux") {
+/// Returns what is wrong with an object in a minor version of Flux 2, or `None` if the object is
+/// not Flux's.
+pub(super) fn check(object: &Object, minor: u32) -> Option<Vec<Mismatch>> {
+    if !object.group().contains("flux") {
         return None;
     }
+    // Without a `kind`, a chart has the same required fields as before, but only by CEL rules.
+    let is_classic = object.is_helm_release() && object.0["spec"]["chart"]["kind"].is_null();
+    if minor >= NEWEST && !is_classic {
+        return compare(object, &NEWER_KINDS);
+    }
+    let mut mismatches = compare(object, &KINDS)?;
+    if !mismatches.is_empty() && !is_classic && compare(object, &NEWER_KINDS)?.is_empty() {
+        mismatches.truncate(1);
+        for Mismatch { message, .. } in &mut mismatches {
+            *message = format!(
+                "{}. This needs Flux 2.{NEWEST}, but the cluster has 2.{minor}.",
+                message.trim_end_matches('.')
+            );
+        }
+    }
+    Some(mismatches)
+}
+
+fn compare(object: &Object, kinds: &'static Kinds) -> Option<Vec<Mismatch>> {
+    let group = object.group();
     let wrong = |field: &str, message: String| {
         Some(vec![Mismatch {
             path: parse_path(field),
@@ -74,11 +114,12 @@ pub(super) fn check(object: &Object) -> Option<Vec<Mismatch>> {
     let is_near = |version: &'static str| {
         strsim::osa_distance(group_of(version), group) <= 2 || group.ends_with("toolkit.fluxcd.io")
     };
-    let Some((version, _, spec)) = KINDS
+    let Some((version, _, spec)) = kinds
         .iter()
-        .find(|(version, kind, _)| kind == object.kind() && is_near(version))
+        .filter(|(version, kind, _)| kind == object.kind() && is_near(version))
+        .min_by_key(|(version, ..)| version != object.api_version())
     else {
-        let kinds = KINDS
+        let kinds = kinds
             .iter()
             .filter(|(version, ..)| group_of(version) == group)
             .map(|(_, kind, _)| kind.as_str());

@@ -246,8 +246,8 @@ impl<'c> Pass<'_, 'c> {
     /// Compares an object with our own table of Flux's kinds. Returns whether the table has an
     /// answer.
     fn check_flux_fields(&mut self, subject: Subject<'c>) -> bool {
-        let Some(mismatches) =
-            flux_fields::check(subject.object).filter(|_| !api_versions::is_old(subject.object))
+        let Some(mismatches) = flux_fields::check(subject.object, subject.cluster.flux.minor())
+            .filter(|_| !api_versions::is_old(subject.object))
         else {
             return false;
         };

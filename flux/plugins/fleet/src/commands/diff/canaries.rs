@@ -19,7 +19,8 @@ pub(super) fn workloads_without_pods(before: &Side<'_>, after: &Side<'_>) -> Vec
         (!has_canary && workload.0["spec"]["replicas"].is_null()).then(|| {
             format!(
                 "{} would have no pods: Flagger has scaled it to 0, and its Canary goes. Set \
-                 `spec.replicas` in the same change",
+                 `spec.replicas` in the same change. Beside an autoscaler, also waive the rule \
+                 `replicas`, and remove both once the pods run",
                 workload.id()
             )
         })

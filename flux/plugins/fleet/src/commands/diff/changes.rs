@@ -175,9 +175,15 @@ pub(super) struct NotCompared {
     pub(super) inputs: Vec<String>,
 }
 
+pub(super) const OLD: &str = "the old revision";
+pub(super) const NEW: &str = "the new revision";
+pub(super) const BOTH: &str = "both revisions";
+
 pub(super) struct Failure {
-    /// `the old revision`, `the new revision`, or `both revisions`.
+    /// [`OLD`], [`NEW`] or [`BOTH`].
     pub(super) side: &'static str,
+    /// Whether it is that of the cluster's root Kustomization.
+    pub(super) is_root: bool,
     pub(super) error: String,
 }
 

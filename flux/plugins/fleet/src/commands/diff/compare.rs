@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::canaries;
-use super::changes::{Change, ChangeKind, ClusterChanges, Failure, NotCompared};
+use super::changes::{BOTH, Change, ChangeKind, ClusterChanges, Failure, NEW, NotCompared, OLD};
 use super::deletions::{DataKinds, Deletions, Verdict, Verdicts};
 use super::guarded_settings::GuardedSetting;
 use super::ignored_metadata::IgnoredMetadata;
@@ -16,9 +16,7 @@ use super::side::{AppliedObject, Key, Side};
 use super::unapplied;
 use crate::analysis::network::Detail;
 use crate::builder::{Applier, title_of};
-
-const OLD: &str = "the old revision";
-const NEW: &str = "the new revision";
+use crate::checks::Previous;
 
 /// What is the same for all clusters.
 pub(super) struct Rules {
@@ -49,6 +47,35 @@ struct Outcome<'c> {
 }
 
 impl Comparison<'_> {
+    /// Returns what the rules need to know about the old side, if the cluster is on both.
+    pub(super) fn previous(&self) -> Option<Previous<'_>> {
+        let (before, after) = (&self.before, &self.after);
+        let deletions = Deletions {
+            before,
+            after,
+            data: &self.rules.data,
+        };
+        let failed = after.failed_appliers(before);
+        let mut previous = Previous {
+            name: &after.cluster?.name,
+            cluster: before.cluster?,
+            deleted: BTreeSet::new(),
+            kept: BTreeSet::new(),
+        };
+        for (key, old) in &before.objects {
+            if key.target.is_some() || after.objects.contains_key(key) {
+                continue;
+            }
+            let is_known = before.find_in_ancestors(old.applier, &failed).is_none();
+            if is_known && deletions.of_removal(*old).kind.deletes() {
+                previous.deleted.insert(key.id.clone());
+            } else {
+                previous.kept.insert(key.id.clone());
+            }
+        }
+        Some(previous)
+    }
+
     pub(super) fn run(&self, name: &str, inputs: &mut Inputs<'_>) -> ClusterChanges {
         let before = &self.before;
         let after = &self.after;
@@ -376,7 +403,7 @@ fn add_failure(
         last.subject == subject && last.failure.as_ref().is_some_and(|one| one.error == error)
     };
     if let Some(last) = changes.not_compared.pop_if(is_same) {
-        side = "both revisions";
+        side = BOTH;
         objects += last.objects;
     }
     let problem = match &applier.outcome {
@@ -388,7 +415,11 @@ fn add_failure(
         .trim_prefix(&subject)
         .trim_start_matches([':', ' '])
         .to_owned();
-    let failure = Some(Failure { side, error });
+    let failure = Some(Failure {
+        side,
+        is_root: applier.parent.is_none(),
+        error,
+    });
     changes.not_compared.push(NotCompared {
         subject,
         problem,

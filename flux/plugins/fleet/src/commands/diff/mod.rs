@@ -34,7 +34,7 @@ use inferadb_terminal::Status;
 use inferadb_terminal::output::{escape_line, print, print_error, print_note, print_warning};
 
 use super::fleet_builder::{BuiltFleet, FleetBuilder};
-use super::fleet_checks::FleetChecks;
+use super::fleet_checks::{FleetChecks, ReadSchemas};
 use super::notes::print_skipped_where;
 use super::only::Only;
 use super::releases;
@@ -108,12 +108,22 @@ fn compare(
         RenderReleases::Never,
         true,
     )?;
-    let revisions = Revisions::resolve(&builder.repository, &args.old, args.new.as_deref())?;
-    let (old_tree, new_tree) = revisions.read(&builder.repository)?;
+    let revisions = if args.for_plan {
+        Revisions::of_plan(&builder.repository, &args.old)?
+    } else {
+        Revisions::resolve(&builder.repository, &args.old, args.new.as_deref())?
+    };
+    let (old_tree, mut new_tree) = revisions.read(&builder.repository)?;
+    if args.for_plan {
+        new_tree = revisions::edit_from_input(&new_tree)?;
+    }
+    let trees = [old_tree.clone(), new_tree.clone()];
+    let check_reads = || trees.iter().try_for_each(Tree::check_reads);
     let selected_rules =
         RuleSelection::new(all_rules(extra_rules), false, &args.skip_rule, &new_tree)?;
     let old_clusters = builder.find_clusters(&old_tree);
     let mut new_clusters = builder.find_clusters(&new_tree);
+    check_reads()?;
     if old_clusters.is_empty() && new_clusters.is_empty() {
         return Err(builder.no_clusters(&new_tree));
     }
@@ -179,6 +189,7 @@ fn compare(
         crd_locations: &[],
         require_schemas: false,
         has_all_clusters,
+        schemas: &ReadSchemas::default(),
     };
     let mut report = compare_revisions([&old, &new], &rules, &checks, only)?;
     report.not_compared.splice(..0, not_compared);
@@ -188,12 +199,18 @@ fn compare(
         &new,
         &mut report,
     )?;
-    print(&formats::format(&report, args.output));
+    check_reads()?;
+    let format = if args.for_plan {
+        formats::for_plan
+    } else {
+        formats::format
+    };
+    print(&format(&report, args.output));
     print_skipped_where(&new.clusters, |cluster, applier| {
         report.mentions(&cluster.name, applier)
     });
     print_reasons(&report, &new.clusters);
-    if revisions.new.is_none() {
+    if revisions.new.is_none() && !args.for_plan {
         for note in pending_notes(&new.tree) {
             print_note(&escape_line(&note));
         }
@@ -207,16 +224,8 @@ fn compare_revisions(
     checks: &FleetChecks<'_>,
     only: Only<'_>,
 ) -> Result<Report> {
-    let pairs = pair_clusters(&old.clusters, &new.clusters);
-    let findings = new_findings::find(checks, [old, new], |name| {
-        let (_, before, _) = pairs
-            .iter()
-            .find(|(own, _, after)| *own == name && after.is_some())?;
-        Some((*before)?.name.as_str())
-    })?;
-    let mut inputs = Inputs::new(old, new);
-    let mut clusters = Vec::new();
-    for (name, before, after) in pairs {
+    let mut comparisons = Vec::new();
+    for (name, before, after) in pair_clusters(&old.clusters, &new.clusters) {
         let before = Side::new(old, before);
         let mut after = Side::new(new, after);
         after.remove_pruned_root(&before);
@@ -224,7 +233,19 @@ fn compare_revisions(
             before,
             after,
             rules,
+            invalid: BTreeSet::new(),
+        };
+        comparisons.push((name, comparison));
+    }
+    let previous = comparisons.iter();
+    let previous = previous.filter_map(|(_, comparison)| comparison.previous());
+    let findings = new_findings::find(checks, [old, new], &previous.collect::<Vec<_>>())?;
+    let mut inputs = Inputs::new(old, new);
+    let mut clusters = Vec::new();
+    for (name, comparison) in comparisons {
+        let comparison = Comparison {
             invalid: new_findings::invalid_objects(&findings, name),
+            ..comparison
         };
         let mut changes = comparison.run(name, &mut inputs);
         if !only.is_everything() {
@@ -241,8 +262,9 @@ fn compare_revisions(
         not_compared: Vec::new(),
         notes: Vec::new(),
     };
+    let new_links = unapplied::new_links(old, new, &inputs.changed);
     inputs.finish(&mut report);
-    report.notes.extend(unapplied::new_links(old, new));
+    report.notes.extend(new_links);
     Ok(report)
 }
 

@@ -3,31 +3,35 @@
 use std::collections::BTreeSet;
 
 use super::side::Revision;
-use crate::checks::{Answer, Finding};
+use crate::checks::{Answer, Finding, Previous};
 use crate::commands::fleet_checks::FleetChecks;
 use crate::error::Result;
 
-/// Returns the new findings and warnings. `old_name` returns what a cluster was called before.
-pub(super) fn find<'n>(
+/// Returns the new findings and warnings.
+pub(super) fn find(
     checks: &FleetChecks<'_>,
     [old, new]: [&Revision; 2],
-    old_name: impl Fn(&str) -> Option<&'n str>,
+    previous: &[Previous<'_>],
 ) -> Result<Vec<Finding>> {
-    let check = |revision: &Revision| -> Result<Vec<Finding>> {
+    let check = |revision: &Revision, previous: &[Previous<'_>]| -> Result<Vec<Finding>> {
         if revision.clusters.is_empty() {
             return Ok(Vec::new());
         }
-        let (report, _) = checks.run(&revision.tree, &revision.clusters)?;
+        let (report, _) = checks.run(&revision.tree, &revision.clusters, previous)?;
         Ok([report.findings, report.warnings].concat())
     };
-    let findings = check(new)?;
+    let old_name = |name: &str| {
+        let previous = previous.iter().find(|previous| previous.name == name)?;
+        Some(previous.cluster.name.as_str())
+    };
+    let findings = check(new, previous)?;
     if findings.is_empty() {
         return Ok(findings);
     }
     // If the old settings are invalid, all findings count as new.
     Ok(subtract(
         &findings,
-        &check(old).unwrap_or_default(),
+        &check(old, &[]).unwrap_or_default(),
         old_name,
     ))
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
+use std::time::Duration;
 
 use inferadb_go_compat::yaml;
 use inferadb_terminal::output::escape_line;
@@ -12,6 +13,12 @@ use super::ignored_metadata::IgnoredMetadata;
 use super::keyed_lists;
 use super::mask::mask_secrets;
 use super::side::AppliedObject;
+
+/// The search for the shortest diff is quadratic, as when a formatter indents a large dashboard.
+/// After this time, the rest is shown as removed and added, which is still correct.
+const MAX_SEARCH: Duration = Duration::from_millis(300);
+/// Smaller objects have no deadline, so their diff never depends on the load of the machine.
+const MAX_EXACT_BYTES: usize = 32 << 10;
 
 #[derive(Default)]
 pub(super) struct ObjectDiff {
@@ -58,10 +65,15 @@ pub(super) fn compare(
     };
     let old = text(&old);
     let new = text(&new);
+    let mut search = TextDiff::configure();
+    if old.len() + new.len() > MAX_EXACT_BYTES {
+        search.timeout(MAX_SEARCH);
+    }
     ObjectDiff {
         is_changed: true,
         unified: moves
-            + &TextDiff::from_lines(&old, &new)
+            + &search
+                .diff_lines(&old, &new)
                 .unified_diff()
                 .context_radius(3)
                 .to_string(),

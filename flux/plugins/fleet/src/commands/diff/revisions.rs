@@ -1,5 +1,6 @@
 //! Which two trees are compared.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::Stdio;
 
@@ -39,6 +40,17 @@ impl Revisions {
         Ok(Revisions { old, new, target })
     }
 
+    /// Compares the working tree with a commit as it is. In a repository without commits, `plan`
+    /// names the empty tree.
+    pub(super) fn of_plan(repository: &Path, base: &str) -> Result<Self> {
+        let old = object(repository, base, "tree")?;
+        Ok(Revisions {
+            target: commit(repository, base).unwrap_or_else(|_| old.clone()),
+            old,
+            new: None,
+        })
+    }
+
     /// Returns the old and the new files.
     pub(super) fn read(&self, repository: &Path) -> Result<(Tree, Tree)> {
         let prefix = output(repository, &["rev-parse", "--show-prefix"])?;
@@ -49,6 +61,20 @@ impl Revisions {
         };
         Ok((read(&self.old)?, new))
     }
+}
+
+/// Applies the edits of `plan`. They are a JSON object with the new text of each path, or with
+/// `null` for a file that goes.
+pub(super) fn edit_from_input(tree: &Tree) -> Result<Tree> {
+    let edits: BTreeMap<String, Option<String>> = serde_json::from_reader(std::io::stdin().lock())
+        .map_err(|error| Error::Usage(format!("invalid edits on standard input: {error}")))?;
+    let deleted = edits.iter().filter(|(_, text)| text.is_none());
+    let deleted: Vec<String> = deleted.map(|(path, _)| path.clone()).collect();
+    let texts = edits.into_iter();
+    Ok(tree.edited(
+        texts.filter_map(|(path, text)| Some((path, text?))),
+        &deleted,
+    ))
 }
 
 fn or_head(revision: &str) -> &str {
@@ -73,11 +99,15 @@ fn explain(error: Error, message: String) -> Error {
 }
 
 fn commit(repository: &Path, revision: &str) -> Result<String> {
+    object(repository, revision, "commit")
+}
+
+fn object(repository: &Path, revision: &str, kind: &str) -> Result<String> {
     check_unambiguous(repository, revision)?;
-    let commit = format!("{revision}^{{commit}}");
+    let object = format!("{revision}^{{{kind}}}");
     output(
         repository,
-        &["rev-parse", "--verify", "--end-of-options", &commit],
+        &["rev-parse", "--verify", "--end-of-options", &object],
     )
     .map_err(|error| {
         let message = format!(

@@ -187,14 +187,16 @@ fn lost_variables(before: &Side<'_>, after: &Side<'_>) -> BTreeSet<String> {
         .collect()
 }
 
-/// Names the symbolic links that the change adds.
-pub(super) fn new_links(old: &Revision, new: &Revision) -> Option<Note> {
-    let existing: BTreeSet<&str> = old.tree.links_below("").collect();
-    let added = new
-        .tree
-        .links_below("")
-        .filter(|link| !existing.contains(link));
-    let items: Vec<String> = added.map(str::to_owned).collect();
+/// Names the symbolic links that the change adds, also in place of `changed` files.
+pub(super) fn new_links(
+    old: &Revision,
+    new: &Revision,
+    changed: &BTreeSet<String>,
+) -> Option<Note> {
+    let replaced = changed.iter().map(String::as_str);
+    let replaced = replaced.filter(|file| new.tree.link_on(file) == Some(*file));
+    let added: BTreeSet<&str> = new.tree.added_links(&old.tree).chain(replaced).collect();
+    let items: Vec<String> = added.into_iter().map(str::to_owned).collect();
     let text = "Flux leaves these new symbolic links out of its artifacts";
     (!items.is_empty()).then_some(Note { text, items })
 }

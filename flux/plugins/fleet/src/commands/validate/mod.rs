@@ -7,7 +7,7 @@ use inferadb_terminal::Status;
 use inferadb_terminal::output::{has_colors, print, print_message, print_warning};
 
 use super::fleet_builder::FleetBuilder;
-use super::fleet_checks::{FleetChecks, MissingSchemas};
+use super::fleet_checks::{FleetChecks, MissingSchemas, ReadSchemas};
 use super::notes::print_skipped;
 use super::releases;
 use super::schemas::{Needs, provide};
@@ -39,9 +39,14 @@ pub(super) fn run(
     let tree = super::working_tree::read(&builder.repository, None)?
         .with_contents(&builder.external_values.secret_files);
     let rules = RuleSelection::new(all_rules, args.strict, &args.skip_rule, &tree)?;
-    let (mut report, mut missing, clusters) = check(args, &builder, &rules, &tree)?;
+    let schemas = ReadSchemas::default();
+    let (mut report, mut missing, clusters) = check(args, &builder, &rules, &schemas, &tree)?;
     if let Some(tree) = after_apply(&tree) {
-        let (later, missing_later, _) = check(args, &builder, &rules, &tree)?;
+        if builder.downloads().is_some() {
+            // This state can download more schemas into the same folders.
+            schemas.take();
+        }
+        let (later, missing_later, _) = check(args, &builder, &rules, &schemas, &tree)?;
         report.add(later);
         missing = missing.or(missing_later);
     }
@@ -73,6 +78,7 @@ fn check(
     args: &ValidateArgs,
     builder: &FleetBuilder,
     rules: &RuleSelection,
+    schemas: &ReadSchemas,
     tree: &Tree,
 ) -> Result<(Report, Option<MissingSchemas>, Vec<Cluster>)> {
     if builder.downloads().is_some() {
@@ -112,7 +118,8 @@ fn check(
         crd_locations: &args.crd_location,
         require_schemas: args.require_schemas,
         has_all_clusters,
+        schemas,
     };
-    let (report, missing) = checks.run(tree, &clusters)?;
+    let (report, missing) = checks.run(tree, &clusters, &[])?;
     Ok((report, missing, clusters))
 }

@@ -188,6 +188,7 @@ struct Operation<'o> {
     to: &'o str,
     excluded: Vec<String>,
     merges: bool,
+    is_optional: bool,
 }
 
 impl<'o> Operation<'o> {
@@ -218,6 +219,7 @@ impl<'o> Operation<'o> {
             to,
             excluded,
             merges: text("strategy") == "Merge",
+            is_optional: operation["optional"] == true,
         })
     }
 
@@ -251,7 +253,7 @@ impl Copied {
         let tree = &source.tree;
         if from.contains(['*', '?', '[', ']']) {
             let matches = matches(tree, from);
-            if matches.is_empty() {
+            if matches.is_empty() && !operation.is_optional {
                 return Err(Error::ArtifactGenerator(format!(
                     "no file matches `{from}`. Correct the pattern."
                 )));
@@ -280,6 +282,9 @@ impl Copied {
             return Ok(());
         }
         let path = join("", from).unwrap_or_default();
+        if operation.is_optional && !tree.has_file(&path) && !tree.has_folder(&path) {
+            return Ok(());
+        }
         let name = path.rsplit('/').next().unwrap_or_default();
         if tree.has_file(&path) {
             let is_folder =

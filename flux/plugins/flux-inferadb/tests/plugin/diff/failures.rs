@@ -139,3 +139,35 @@ fn a_definition_must_keep_its_stored_version() {
         &["! rejected by the API server", "status.storedVersions"],
     );
 }
+
+#[test]
+#[ignore = "needs kustomize"]
+fn an_old_failure_is_a_note_until_one_of_its_inputs_changes() {
+    let variables = "  postBuild: {substituteFrom: [{kind: ConfigMap, name: floor}]}\n";
+    let floor =
+        config_map("floor", "{FLOOR: top}").replace("namespace: x", "namespace: flux-system");
+    let attic = kustomization("attic", "./attic", variables) + "---\n" + &floor;
+    let repo = fleet(
+        "",
+        &[
+            ("apps/web.yaml", WEB),
+            ("clusters/one/attic.yaml", &attic),
+            (
+                "attic/door.yaml",
+                &config_map("a", "{door: '${FORGOTTEN}'}"),
+            ),
+        ],
+    );
+    let note =
+        "none of their inputs changes (see `validate`): Kustomization flux-system/attic [one]";
+    let ran = diff_with(&repo, ("apps/web.yaml", "web:1", "web:2"), &[]);
+    assert_reports(&ran, 0, &["image web: 1 → 2", note]);
+    assert_reports(&repo.run(&["diff", "HEAD", "HEAD"]), 0, &[note]);
+    for edit in [
+        ("attic/door.yaml", "door:", "hatch:"),
+        ("clusters/one/attic.yaml", "top", "bottom"),
+    ] {
+        let ran = diff_with(&repo, edit, &[]);
+        assert_reports(&ran, 2, &["fails to build in both revisions"]);
+    }
+}

@@ -7,6 +7,7 @@ mod comment;
 mod deletions;
 mod encrypted;
 mod failures;
+mod in_use;
 mod inputs;
 mod mutations;
 mod network;

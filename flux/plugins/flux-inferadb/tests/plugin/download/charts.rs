@@ -142,3 +142,29 @@ fn a_private_chart_needs_the_login_that_the_message_names() {
     assert_eq!(registry.take_requests_with_password(), Vec::<String>::new());
     build(&format!("{login} {}=me:pw", registry.url), "name: old\n");
 }
+
+#[test]
+#[ignore = "needs kustomize, helm"]
+fn reports_a_chart_that_flux_cannot_fetch_or_store() {
+    let fleet = fleet();
+    publish(&fleet);
+    // Hashes do not compress.
+    let noise: String = (0..24_000)
+        .map(|number: u32| sha256(&number.to_le_bytes()))
+        .collect();
+    let large = chart("widgets", "2.0.0", &[("docs/manual.txt", &noise)]);
+    let entries = json!([
+        {"version": "1.2.0", "urls": ["oci://docker.io/team/widgets:1.2.0"]},
+        {"version": "2.0.0", "urls": ["large.tgz"], "digest": sha256(&large)},
+    ]);
+    let index = json!({"entries": {"widgets": entries}}).to_string();
+    fleet.registry.put("charts.example.com/index.yaml", index);
+    fleet.registry.put("charts.example.com/large.tgz", large);
+    for (version, finding) in [
+        ("1.2.0", "set `type: oci` and `url: oci://docker.io/team`"),
+        ("2.0.0", "Helm stores it in a Secret of at most 1024 KiB"),
+    ] {
+        fleet.repo.write(FILE, &helm_release(INDEX, version));
+        fleet.expect(&["validate", "--download"], 1, finding);
+    }
+}

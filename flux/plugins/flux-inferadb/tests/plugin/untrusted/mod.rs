@@ -430,12 +430,11 @@ fn diff_reports_releases_that_fail_on_both_sides() {
     let helm = helm();
     let repo = repo("", "{{ fail \"no\" }}\n");
     repo.commit();
+    repo.write("charts/web/values.yaml", "k: other\n");
     let ran = repo.run(&["diff", "HEAD", "--releases", "always", "--helm", &helm]);
     assert_eq!(ran.code, 2);
-    assert_eq!(
-        ran.out,
-        "cluster one\n  ! HelmRelease team/web is not rendered in both revisions\n"
-    );
+    let start = "cluster one\n  ! HelmRelease team/web is not rendered in both revisions; its";
+    assert!(ran.out.starts_with(start), "{ran:?}");
     assert_eq!(
         ran.err.matches("helm template failed").count(),
         1,

@@ -277,3 +277,26 @@ fn says_what_flux_drops_and_which_submodules_are_not_read() {
         "{ran:?}"
     );
 }
+
+#[test]
+#[ignore = "needs kustomize"]
+fn the_flux_of_the_cluster_decides_what_is_new() {
+    let chart = "chart: {kind: OCIRepository, spec: {url: 'oci://a.example/b', ref: {tag: 1.0.0}}}";
+    let release = format!("interval: 1h, {chart}");
+    let repo = fleet("");
+    for object in [
+        manifest(
+            "notification.toolkit.fluxcd.io/v1",
+            "Provider",
+            "a",
+            "type: zoom",
+        ),
+        manifest("helm.toolkit.fluxcd.io/v2", "HelmRelease", "a", &release),
+    ] {
+        let too_new = ["This needs Flux 2.10, but the cluster has 2.9"];
+        for (version, expected) in [("2.10.x", &[][..]), ("2.9.x", &too_new)] {
+            repo.write(CLUSTER, &format!("{object}{}", instance(version)));
+            assert_lines(&report(&repo, &[]).findings, expected);
+        }
+    }
+}

@@ -84,15 +84,18 @@ fn names_the_version_of_flux_that_it_assumes() {
     let repo = fleet(&app("postBuild: {substitute: {APP: shop}}"));
     validates(&repo, &[], 0, &[]);
     repo.write("app/a.yaml", &config_map("a", "board: 'x${datasource}'"));
-    validates(&repo, &[], 1, &["Flux 2.9 is assumed"]);
+    validates(&repo, &[], 1, &["Flux 2.10 is assumed"]);
     let install = "resources: ['github.com/fluxcd/flux2/manifests/install?ref=v2.8.7']";
     repo.write("setup/kustomization.yaml", install);
     validates(
         &repo,
         &[],
         0,
-        &["Flux 2.8 is assumed instead of 2.9, because `setup/kustomization.yaml`"],
+        &["Flux 2.8 is assumed instead of 2.10, because `setup/kustomization.yaml`"],
     );
+    repo.remove("setup/kustomization.yaml");
+    repo.write("other/gotk-components.yaml", "# Flux Version: v2.8.8\n");
+    validates(&repo, &[], 0, &["because `other/gotk-components.yaml`"]);
     for (setting, code) in [("'2.9'", 1), ("{default: '2.9', a: v2.7.1}", 0), ("2.8", 2)] {
         repo.write(SETTINGS, &format!("flux: {setting}"));
         validates(&repo, &[], code, &[]);
@@ -119,17 +122,26 @@ fn uses_the_keys_of_a_secret_whose_name_is_encrypted() {
     repo.write("clusters/a/vars.sops.yaml", &secret);
     repo.write(SETTINGS, "flux: '2.9'");
     repo.write("app/a.yaml", &config_map("a", "url: '${DOMAIN}'"));
+    let encrypted_name = "`metadata` in plain text";
     validates(
         &repo,
         &[],
         0,
-        &["`flux-system/vars` is assumed to be `clusters/a/vars.sops.yaml`"],
+        &[
+            "`flux-system/vars` is assumed to be `clusters/a/vars.sops.yaml`",
+            encrypted_name,
+        ],
     );
     repo.write("app/a.yaml", &config_map("a", "url: '${TOKEN}@${DOMAIN}'"));
-    validates(&repo, &[], 1, &["Not among its keys: `TOKEN`."]);
+    validates(
+        &repo,
+        &[],
+        1,
+        &["Not among its keys: `TOKEN`.", encrypted_name],
+    );
     // Nothing suggests that it is this Secret.
     repo.write("app/a.yaml", &config_map("a", "url: '${TOKEN}'"));
-    validates(&repo, &[], 0, &[]);
+    validates(&repo, &[], 0, &[encrypted_name]);
 }
 
 #[test]

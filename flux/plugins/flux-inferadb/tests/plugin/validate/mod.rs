@@ -18,6 +18,7 @@ pub(crate) mod order;
 mod patches;
 mod reports;
 mod rules;
+mod runtime_failures;
 mod settings;
 mod signatures;
 mod syntax;

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use crate::checks::Finding;
 use crate::commands::diff::changes::{Change, ClusterChanges, NotCompared, Report};
 
-pub(super) fn format(report: &Report) -> String {
+pub(super) fn value(report: &Report) -> Value {
     let findings = |is_warning: bool| {
         let findings = report
             .findings
@@ -13,7 +13,7 @@ pub(super) fn format(report: &Report) -> String {
             .filter(|one| one.is_warning == is_warning);
         findings.map(Finding::to_json).collect::<Value>()
     };
-    let value = json!({
+    json!({
         "fails": report.failure().is_some(),
         "findings": findings(false),
         "warnings": findings(true),
@@ -22,8 +22,7 @@ pub(super) fn format(report: &Report) -> String {
         "clusters": report.clusters.iter().map(cluster).collect::<Value>(),
         "notCompared": report.not_compared.iter().map(not_compared).collect::<Value>(),
         "notes": report.notes.iter().map(|note| json!({"message": note.text, "items": note.items})).collect::<Value>(),
-    });
-    format!("{value:#}\n")
+    })
 }
 
 fn cluster(cluster: &ClusterChanges) -> Value {

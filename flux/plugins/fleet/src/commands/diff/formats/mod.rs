@@ -17,8 +17,17 @@ pub(super) fn format(report: &Report, output: DiffOutput) -> String {
     match output {
         DiffOutput::Terminal => terminal::format(report, has_colors()),
         DiffOutput::Markdown => markdown::format(report),
-        DiffOutput::Json => json::format(report),
+        DiffOutput::Json => format!("{:#}\n", json::value(report)),
     }
+}
+
+/// Returns the JSON report, with the report for people in it.
+pub(super) fn for_plan(report: &Report, output: DiffOutput) -> String {
+    let mut value = json::value(report);
+    if output != DiffOutput::Json {
+        value["rendered"] = format(report, output).into();
+    }
+    format!("{value}\n")
 }
 
 /// `format` formats each text from the repository.

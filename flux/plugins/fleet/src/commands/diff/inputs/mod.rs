@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::json;
 
-use super::changes::{ClusterChanges, NotCompared, Note, Report};
+use super::changes::{BOTH, ClusterChanges, NotCompared, Note, Report};
 use super::side::{Revision, Side};
 use crate::analysis::referenced_files::{self, Role};
 use crate::analysis::unreached;
@@ -29,7 +29,8 @@ pub(super) use submodules::add_submodules;
 
 pub(super) struct Inputs<'r> {
     revisions: [&'r Revision; 2],
-    changed: BTreeSet<String>,
+    /// The changed files among those that a cluster reads, or that may be meant for one.
+    pub(super) changed: BTreeSet<String>,
     /// All files that a cluster reads, in either revision.
     read: BTreeSet<String>,
     /// Releases that are not rendered, but whose chart version or values change.
@@ -41,14 +42,13 @@ type Pair<'p, 'c> = [Option<&'p Reader<'c>>; 2];
 
 impl<'r> Inputs<'r> {
     pub(super) fn new(old: &'r Revision, new: &'r Revision) -> Self {
-        let files: BTreeSet<&str> = [old, new]
+        let files: BTreeSet<&str> = [&old.tree, &new.tree]
             .into_iter()
-            .flat_map(|revision| revision.tree.files_below(""))
+            .flat_map(possible_manifests)
             .collect();
-        let is_changed = |file: &&str| old.tree.bytes(file).ok() != new.tree.bytes(file).ok();
         let changed = files
             .into_iter()
-            .filter(is_changed)
+            .filter(|file| old.tree.differs(&new.tree, file))
             .map(str::to_owned)
             .collect();
         Inputs {
@@ -66,16 +66,14 @@ impl<'r> Inputs<'r> {
         after: &Side<'_>,
         changes: &mut ClusterChanges,
     ) {
-        if self.changed.is_empty() {
-            return;
-        }
         let old = readers::find(before);
         let new = readers::find(after);
-        self.read.extend(
-            old.values()
-                .chain(new.values())
-                .flat_map(|reader| reader.files.keys().cloned()),
-        );
+        let readers = old.values().chain(new.values());
+        for file in readers.flat_map(|reader| reader.files.keys()) {
+            if self.read.insert(file.clone()) && self.differs(file) {
+                self.changed.insert(file.clone());
+            }
+        }
         for title in old.keys().chain(new.keys()).collect::<BTreeSet<_>>() {
             let pair = [old.get(title), new.get(title)];
             let Some(reader) = pair
@@ -160,6 +158,11 @@ impl<'r> Inputs<'r> {
         }
     }
 
+    fn differs(&self, file: &str) -> bool {
+        let [old, new] = self.revisions;
+        old.tree.differs(&new.tree, file)
+    }
+
     /// Returns the files with at least this role that change, or that only one revision reads.
     fn changed_files(&self, pair: Pair<'_, '_>, role: Role) -> Vec<String> {
         let is_changed = |file: &String| match pair {
@@ -240,7 +243,7 @@ impl<'r> Inputs<'r> {
             releases.into_iter().collect(),
         );
         // Unless all clusters are compared, one of the others may read the changed files.
-        let sees_all = report.has_all_clusters && !self.changed.is_empty();
+        let sees_all = report.has_all_clusters;
         if sees_all {
             report.not_compared.extend(self.unreached());
         }
@@ -256,6 +259,10 @@ impl<'r> Inputs<'r> {
             &mut report.not_compared,
         );
         unread.retain(|file| !published.contains(*file));
+        note(
+            "these fail in both revisions, and none of their inputs changes (see `validate`)",
+            take_old_failures(&mut report.clusters, !unread.is_empty()),
+        );
         if sees_all && !unread.is_empty() {
             let ignored = self.revisions[1].ignored_files();
             let files = unread.extract_if(.., |file| ignored.contains(*file));
@@ -301,7 +308,7 @@ impl<'r> Inputs<'r> {
                 changed
                     .entry(title)
                     .or_default()
-                    .extend(files.filter(|file| self.changed.contains(file)));
+                    .extend(files.filter(|file| self.differs(file)));
             }
         }
         let changed = changed.into_iter().filter(|(_, files)| !files.is_empty());
@@ -330,6 +337,39 @@ fn not_compared(subject: String, problem: &str, reason: &str, inputs: Vec<String
         objects: 0,
         inputs,
     }
+}
+
+/// Removes the failures that the change has nothing to do with, and names them. A root that fails
+/// hides its whole cluster, so any changed manifest that nothing reads may be one of its inputs.
+fn take_old_failures(clusters: &mut [ClusterChanges], has_unread_changes: bool) -> Vec<String> {
+    let is_old = |one: &mut NotCompared| {
+        one.inputs.is_empty()
+            && one.failure.as_ref().is_some_and(|failure| {
+                failure.side == BOTH && !(failure.is_root && has_unread_changes)
+            })
+    };
+    let mut failures: BTreeMap<String, Vec<&str>> = BTreeMap::new();
+    for cluster in clusters {
+        for one in cluster.not_compared.extract_if(.., is_old) {
+            failures.entry(one.subject).or_default().push(&cluster.name);
+        }
+    }
+    let failures = failures.into_iter();
+    failures
+        .map(|(subject, clusters)| format!("{subject} [{}]", clusters.join(", ")))
+        .collect()
+}
+
+/// Returns the files for which [`is_for_kubernetes`] can hold, without reading any.
+fn possible_manifests(tree: &Tree) -> Vec<&str> {
+    let mut files = tree.configuration_files(|_| true);
+    let has_parts =
+        |file: &&str| is_kustomization_file(file) || file.rsplit('/').next() == Some("Chart.yaml");
+    let folders = files.iter().copied().filter(has_parts).map(parent_of);
+    for folder in folders.collect::<BTreeSet<_>>() {
+        files.extend(tree.files_below(folder));
+    }
+    files
 }
 
 /// Whether a file defines a cluster, contains objects, or belongs to a chart or a

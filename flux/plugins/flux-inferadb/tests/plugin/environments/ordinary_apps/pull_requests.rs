@@ -80,6 +80,35 @@ fn removing_a_canary_must_leave_pods() {
     let report = failed_check(&user);
     assert!(report.contains("no pods"), "{report}");
 
-    user.edit(deployment, "spec:\n", "spec:\n  replicas: 2\n");
+    let waiver = "  annotations: { waive.inferadb.com/replicas: Flagger has left no pods }\n";
+    user.edit(
+        deployment,
+        "spec:\n",
+        &format!("{waiver}spec:\n  replicas: 2\n"),
+    );
     user.succeeds("plan qa --offline --base HEAD^");
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn a_plan_leaves_nothing_in_the_repository() {
+    let user = shop("");
+    user.repo.commit();
+    user.repo.write("dump.sql", "untracked");
+    user.repo
+        .write("unrelated/file", "in a repository without commits");
+    user.repo.git(&["init", "-q", "unrelated"]);
+    user.edit("apps/qa/shop/deployment.yaml", "shop:1.0.0", "shop:1.0.1");
+    user.init("qa --set apps.shop.hosts=[shop.example.com]");
+    let git_folder = || {
+        let mut list = std::process::Command::new("sh");
+        list.args(["-c", "find .git -type f -exec cksum {} + | sort"]);
+        list.current_dir(user.repo.path()).output().unwrap().stdout
+    };
+    let before = git_folder();
+    let report = user.run("plan qa --offline --base HEAD").out;
+    for change in ["1.0.0 → 1.0.1", "+    hostname: shop.example.com"] {
+        assert!(report.contains(change), "{change}: {report}");
+    }
+    assert!(git_folder() == before);
 }
