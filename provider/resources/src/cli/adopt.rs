@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use clap::Args;
 use clouds::MachineRole;
 use ipnet::Ipv4Net;
-use talos::secrets::SecretsBundle;
+use talos::secrets::{SecretsBundle, SecretsError};
 use tf_provider::{Diagnostic, Diagnostics};
 use zeroize::Zeroizing;
 
@@ -37,14 +37,10 @@ pub(super) async fn run(args: &AdoptArgs) -> Result<Zeroizing<String>, Diagnosti
     };
     let file = tokio::fs::read(&args.secrets).await;
     let file = Zeroizing::new(file.map_err(|error| failed(format!("{error}.")))?);
-    // An error of the parser can quote the file.
-    let (bundle, _) = SecretsBundle::from_file(&file).map_err(|_| {
-        failed(
-            "It does not have the secrets of a cluster. Create it with `talosctl gen secrets \
-             --from-controlplane-config FILE`."
-                .to_owned(),
-        )
-    })?;
+    let text = user_files::decode(&file).map_err(|error| failed(format!("It is {error}.")))?;
+    let text = Zeroizing::new(text);
+    let (bundle, _) =
+        SecretsBundle::from_file(text.as_bytes()).map_err(|error| failed(explain(&error)))?;
     let control_plane = args
         .control_plane
         .iter()
@@ -59,4 +55,17 @@ pub(super) async fn run(args: &AdoptArgs) -> Result<Zeroizing<String>, Diagnosti
     Box::pin(draft_adoption(&bundle, &addresses, network))
         .await
         .map(Zeroizing::new)
+}
+
+fn explain(error: &SecretsError) -> String {
+    const CREATE: &str = "Create it with `talosctl gen secrets --from-controlplane-config FILE`.";
+    match error {
+        SecretsError::Encrypted => {
+            "It is encrypted with SOPS. Pass `--secrets <(sops decrypt FILE)`.".to_owned()
+        }
+        // An error of the parser can quote the file.
+        SecretsError::UnreadableFile(_) => format!("It is not valid YAML. {CREATE}"),
+        SecretsError::NewerVersion(_) => format!("The file cannot be used: {error}."),
+        _ => format!("It does not have the secrets of a cluster: {error}. {CREATE}"),
+    }
 }

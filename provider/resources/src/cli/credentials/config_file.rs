@@ -1,13 +1,14 @@
 //! Merges a context into a kubeconfig or talosconfig, and keeps everything else in the file.
 
-use std::fs::{self, DirBuilder, File, Permissions};
-use std::io::{self, ErrorKind, Write as _};
-use std::os::unix::fs::{DirBuilderExt as _, PermissionsExt as _};
+use std::fs::{self, DirBuilder, File};
+use std::io::{self, ErrorKind};
+use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use serde_json::{Map, Value as Json, json};
 use tf_provider::Diagnostic;
+use user_files::Content;
 use zeroize::Zeroizing;
 
 const LOCK_ATTEMPTS: u32 = 50;
@@ -43,9 +44,9 @@ pub(super) fn remove_contexts(path: &Path, cluster: &str) -> Result<Vec<String>,
         let contexts = config.get("contexts").and_then(Json::as_array);
         contexts.cloned().unwrap_or_default()
     };
-    // Writing the file would drop its comments.
-    let text = fs::read_to_string(path).map(Zeroizing::new);
-    let existing = text.ok().and_then(|text| parse(&text));
+    // Writing the file would change its layout.
+    let text = user_files::read(path).map(Zeroizing::new);
+    let existing = text.ok().and_then(|text| parse(&text).ok());
     if !existing.is_some_and(|config| contexts(&config).iter().any(is_own)) {
         return Ok(Vec::new());
     }
@@ -87,32 +88,41 @@ fn edit(
     // People link these files into folders that they manage.
     let target = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
     let text = match fs::metadata(&target) {
-        Ok(file) if file.is_file() => Zeroizing::new(fs::read_to_string(&target).map_err(failed)?),
+        Ok(file) if file.is_file() => Zeroizing::new(user_files::read(&target).map_err(failed)?),
         Ok(_) => return Err(failed(io::Error::other("It is not a regular file"))),
         Err(error) if error.kind() == ErrorKind::NotFound => Zeroizing::default(),
         Err(error) => return Err(failed(error)),
     };
-    // The parser's message would quote the file, which has keys in it.
-    let changed = parse(&text).and_then(change).ok_or_else(|| {
-        Diagnostic::error(format!(
-            "`{}` is not a valid {}",
-            path.display(),
-            format.name()
-        ))
-        .detail("The file was not changed. Repair or delete it, or choose another file.")
-    })?;
-    write_private(&target, &to_yaml(&changed)?).map_err(failed)?;
+    let changed = parse(&text)
+        .and_then(|config| change(config).ok_or_else(|| "It has other keys.".to_owned()))
+        .map_err(|cause| {
+            let summary = format!("`{}` is not a valid {}", path.display(), format.name());
+            Diagnostic::error(summary).detail(format!(
+                "{cause} The file was not changed. Repair or delete it, or choose another file."
+            ))
+        })?;
+    // The entries are written anew, so the user's comments move to the top.
+    let comments = yaml_events::comments(&text).into_iter();
+    let comments = Zeroizing::new(comments.map(|(_, text)| text + "\n").collect::<String>());
+    let text = Zeroizing::new([comments.as_str(), &to_yaml(&changed)?].concat());
+    write_private(&target, &text).map_err(failed)?;
     Ok(changed)
 }
 
-fn parse(text: &str) -> Option<Map<String, Json>> {
-    let is_empty = text
-        .lines()
-        .all(|line| line.trim().is_empty() || line.trim_start().starts_with('#'));
-    if is_empty {
-        Some(Map::new())
-    } else {
-        serde_saphyr::from_str(text).ok()
+/// Returns the only document, or the cause as a sentence. The parser's message would quote the
+/// file, which has keys in it.
+fn parse(text: &str) -> Result<Map<String, Json>, String> {
+    let documents: Vec<Json> = serde_saphyr::from_multiple(text).map_err(|error| {
+        let place = error.location();
+        let place = place.map_or_default(|place| format!(" in line {}", place.line()));
+        format!("It has invalid YAML or a repeated key{place}.")
+    })?;
+    let mut documents = documents.into_iter().filter(|document| !document.is_null());
+    match (documents.next(), documents.next()) {
+        (None, _) => Ok(Map::new()),
+        (Some(Json::Object(config)), None) => Ok(config),
+        (Some(_), None) => Err("It is not a mapping.".to_owned()),
+        (Some(_), Some(_)) => Err("It has a second document after `---`.".to_owned()),
     }
 }
 
@@ -168,24 +178,16 @@ impl Format {
 
 /// Replaces a file in one step with one that only the user can read.
 pub(super) fn write_private(path: &Path, text: &str) -> io::Result<()> {
-    let mut file = tempfile::Builder::new()
-        .permissions(Permissions::from_mode(0o600))
-        .tempfile_in(create_folder(path)?)?;
-    file.write_all(text.as_bytes())?;
-    file.as_file().sync_all()?;
-    file.persist(path).map(drop).map_err(|error| error.error)
+    create_folder(path)?;
+    user_files::replace(path, text.as_bytes(), Content::Secret)
 }
 
-fn create_folder(file: &Path) -> io::Result<&Path> {
+fn create_folder(file: &Path) -> io::Result<()> {
     let folder = file
         .parent()
         .filter(|folder| !folder.is_empty())
         .unwrap_or(Path::new("."));
-    DirBuilder::new()
-        .recursive(true)
-        .mode(0o700)
-        .create(folder)
-        .map(|()| folder)
+    DirBuilder::new().recursive(true).mode(0o700).create(folder)
 }
 
 /// The file `NAME.lock`, which kubectl also creates while it changes a kubeconfig.
@@ -217,6 +219,8 @@ impl Drop for Lock {
 
 #[cfg(test)]
 mod tests {
+    use std::os::unix::fs::PermissionsExt as _;
+
     use super::*;
 
     fn kubeconfig(name: &str, token: &str) -> Json {
@@ -289,6 +293,24 @@ contexts:
     }
 
     #[test]
+    fn reads_what_kubectl_reads_and_keeps_comments() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("config");
+        let text = "\u{feff}# mine\r\ncontexts: [{name: b}] # work\r\n---\r\n";
+        let utf16: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        fs::write(&path, utf16).unwrap();
+        assert_eq!(
+            merge(&path, Format::Kubeconfig, &kubeconfig("a", "new")).unwrap(),
+            1
+        );
+        assert!(
+            fs::read_to_string(&path)
+                .unwrap()
+                .starts_with("# mine\n# work\n")
+        );
+    }
+
+    #[test]
     fn keeps_each_value_on_one_line() {
         let data = "A".repeat(900);
         let hint = "two\nlines: # 1";
@@ -323,6 +345,8 @@ contexts:
             "users: [hunter2",
             "hunter2",
             "- hunter2",
+            "users: []\n---\nusers: [hunter2]",
+            "users: []\nusers: [hunter2]",
             "password: hunter2",
             "apiVersion: v1\nkind: Secret",
             talosconfig,
