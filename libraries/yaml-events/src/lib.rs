@@ -3,13 +3,13 @@
 //! The Terraform provider and the Flux plugin build their own trees from it, because Talos and
 //! Kubernetes do not agree on the types of scalars. This crate does what is the same for both: it
 //! replaces aliases with the nodes that they refer to, limits the size and depth of a document, and
-//! rejects unknown tags. Create [`Events`] and call [`Events::next_event`] until it returns
-//! [`Event::End`].
+//! accepts what `go-yaml` accepts. Start with [`read`].
 //!
 //! Both also have their own writers, which share only [`write_key`].
 
 #![cfg_attr(test, allow(clippy::unwrap_used, reason = "tests"))]
 
+mod go_syntax;
 mod key_index;
 mod written_keys;
 
@@ -17,7 +17,9 @@ use std::borrow::Cow;
 use std::collections::HashMap;
 use std::ops::Range;
 
-use granit_parser::{Options, Parser, ScalarStyle, StrInput, Tag};
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use granit_parser::{ErrorKind, Options, Parser, ScalarStyle, StrInput, Tag};
 
 pub use key_index::KeyIndex;
 pub use written_keys::{is_explicit_key, write_key};
@@ -48,8 +50,23 @@ pub struct Scalar<'t> {
     pub text: Cow<'t, str>,
     /// Whether it is neither quoted nor a block, so that it can be a number, a boolean or null.
     pub plain: bool,
-    /// The tag without `!!`, such as `str`.
-    pub tag: Option<&'static str>,
+    /// What its tag says about its type.
+    pub tag: Option<ScalarTag>,
+}
+
+/// The meaning of a scalar's tag to `go-yaml`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ScalarTag {
+    /// `!!str`.
+    Text,
+    /// `!!int`, `!!float`, `!!bool` or `!!null`. The text has its type even in quotes.
+    Typed,
+    /// `!!binary`. The text is decoded, with replacement characters for what is not UTF-8.
+    Binary,
+    /// `!`, which makes a string in version 2 of `go-yaml`, and means nothing in later versions.
+    NonSpecific,
+    /// Any other tag, such as `!secret`. The scalar is a string.
+    Unknown,
 }
 
 impl Scalar<'_> {
@@ -119,13 +136,42 @@ struct Anchored {
     start: usize,
 }
 
+/// Calls `build`, which calls [`Events::next_event`] until that returns [`Event::End`]. If the text
+/// has forms that only `go-yaml` accepts, `build` starts a second time.
+pub fn read<T>(
+    text: &str,
+    limits: Limits,
+    build: impl Fn(&mut Events<'_>) -> Result<T, YamlError>,
+) -> Result<T, YamlError> {
+    build(&mut Events::new(text, limits)).or_else(|error| match go_syntax::rewrite(text) {
+        Some(text) => build(&mut Events::new(&text, limits)),
+        None => Err(error),
+    })
+}
+
+/// Returns each comment of a valid text with its line. A comment starts with its `#`.
+pub fn comments(text: &str) -> Vec<(usize, String)> {
+    let rewritten = go_syntax::rewrite(text);
+    let events = parser_for(rewritten.as_deref().map_or(text, String::as_str), true);
+    let comment = |(event, span): (granit_parser::Event<'_>, granit_parser::Span)| match event {
+        granit_parser::Event::Comment { value, .. } => {
+            Some((span.start.line(), format!("#{value}")))
+        }
+        _ => None,
+    };
+    events.map_while(Result::ok).filter_map(comment).collect()
+}
+
+fn parser_for(text: &str, has_comments: bool) -> Parser<'_, StrInput<'_>> {
+    let mut options = Options::default();
+    options.set_emit_comments(has_comments);
+    Parser::new_from_str_with_options(text, options)
+}
+
 impl<'t> Events<'t> {
-    /// Starts to read a text.
-    pub fn new(text: &'t str, limits: Limits) -> Self {
-        let mut options = Options::default();
-        options.set_emit_comments(false);
+    fn new(text: &'t str, limits: Limits) -> Self {
         Events {
-            parser: Parser::new_from_str_with_options(text, options),
+            parser: parser_for(text, false),
             limits,
             nodes: 0,
             depth: 0,
@@ -147,10 +193,12 @@ impl<'t> Events<'t> {
             Event::Scalar(_) | Event::List | Event::Map => {
                 self.nodes += 1;
                 if self.nodes > self.limits.nodes {
-                    return Err(YamlError::new(line, "the document is too large"));
+                    let limit = self.limits.nodes;
+                    let message = format!("the text has more than {limit} keys and values");
+                    return Err(YamlError::new(line, message));
                 }
                 if self.depth > self.limits.depth {
-                    return Err(YamlError::new(line, "the document is nested too deeply"));
+                    return Err(self.too_deep(line));
                 }
             }
             Event::ListEnd | Event::MapEnd => self.depth -= 1,
@@ -178,12 +226,24 @@ impl<'t> Events<'t> {
         Ok((line, event))
     }
 
+    fn too_deep(&self, line: usize) -> YamlError {
+        let limit = self.limits.depth;
+        YamlError::new(
+            line,
+            format!("the document is nested too deeply: the limit is {limit} levels"),
+        )
+    }
+
     /// Parses an event. Returns it with its line and anchor (0 for none).
     fn parse_event(&mut self) -> Result<(usize, Event<'t>, usize), YamlError> {
         use granit_parser::Event as Parsed;
         loop {
             let (event, span) = match self.parser.next() {
                 Some(Ok(event)) => event,
+                // The parser looks ahead, so it can reach its own, higher limit first.
+                Some(Err(error)) if *error.kind() == ErrorKind::RecursionLimitExceeded => {
+                    return Err(self.too_deep(error.marker().line()));
+                }
                 Some(Err(error)) => {
                     return Err(YamlError::new(error.marker().line(), error.info()));
                 }
@@ -204,13 +264,10 @@ impl<'t> Events<'t> {
                     tag,
                     ..
                 } => {
-                    // `!!merge <<` is a merge key too.
-                    let is_merge_key =
-                        text == "<<" && tag.as_ref().is_some_and(|tag| is_core_type(tag, "merge"));
-                    let tag = if is_merge_key {
-                        None
-                    } else {
-                        core_tag(tag.as_deref(), line)?
+                    let tag = tag.and_then(|tag| meaning_of(&tag));
+                    let text = match tag {
+                        Some(ScalarTag::Binary) => decode_binary(&text, line)?.into(),
+                        _ => text,
                     };
                     (
                         line,
@@ -222,14 +279,9 @@ impl<'t> Events<'t> {
                         anchor,
                     )
                 }
-                Parsed::SequenceStart { anchor_id, tag, .. } => {
-                    core_tag(tag.as_deref(), line)?;
-                    (line, Event::List, anchor_id)
-                }
-                Parsed::MappingStart { anchor_id, tag, .. } => {
-                    core_tag(tag.as_deref(), line)?;
-                    (line, Event::Map, anchor_id)
-                }
+                // `go-yaml` ignores the tags of collections.
+                Parsed::SequenceStart { anchor_id, .. } => (line, Event::List, anchor_id),
+                Parsed::MappingStart { anchor_id, .. } => (line, Event::Map, anchor_id),
                 Parsed::SequenceEnd { .. } => (line, Event::ListEnd, 0),
                 Parsed::MappingEnd { .. } => (line, Event::MapEnd, 0),
                 Parsed::Alias { anchor_id, .. } => {
@@ -265,9 +317,10 @@ impl<'t> Events<'t> {
         if let Event::Scalar(scalar) = event {
             self.repeated_bytes += scalar.text.len();
             if self.repeated_bytes > self.limits.repeated_bytes {
+                let limit = self.limits.repeated_bytes;
                 return Err(YamlError::new(
                     *line,
-                    "the document is too large, because aliases repeat this text too often",
+                    format!("aliases repeat more than {limit} bytes of text"),
                 ));
             }
         }
@@ -275,20 +328,22 @@ impl<'t> Events<'t> {
     }
 }
 
-fn is_core_type(tag: &Tag, name: &str) -> bool {
-    tag.suffix_in_namespace("tag:yaml.org,2002:").as_deref() == Some(name)
+fn meaning_of(tag: &Tag) -> Option<ScalarTag> {
+    match tag.suffix_in_namespace("tag:yaml.org,2002:").as_deref() {
+        // `!!merge <<` is the same as `<<`.
+        Some("merge") => None,
+        Some("str") => Some(ScalarTag::Text),
+        Some("int" | "float" | "bool" | "null") => Some(ScalarTag::Typed),
+        Some("binary") => Some(ScalarTag::Binary),
+        _ if tag.original() == "!" => Some(ScalarTag::NonSpecific),
+        _ => Some(ScalarTag::Unknown),
+    }
 }
 
-/// Returns the name of a tag of the core schema. Rejects other tags.
-fn core_tag(tag: Option<&Tag>, line: usize) -> Result<Option<&'static str>, YamlError> {
-    const CORE: [&str; 7] = ["str", "int", "float", "bool", "null", "map", "seq"];
-    let Some(tag) = tag else { return Ok(None) };
-    let known = CORE
-        .into_iter()
-        .find(|name| tag.core_suffix() == Some(name));
-    known
-        .map(Some)
-        .ok_or_else(|| YamlError::new(line, format!("unknown tag `{}`", tag.original())))
+fn decode_binary(text: &str, line: usize) -> Result<String, YamlError> {
+    let bytes = STANDARD.decode(text.replace(['\r', '\n'], ""));
+    let bytes = bytes.map_err(|_| YamlError::new(line, "`!!binary` requires base64"))?;
+    Ok(String::from_utf8_lossy(&bytes).into_owned())
 }
 
 #[cfg(test)]
@@ -303,16 +358,47 @@ mod tests {
 
     /// Returns the events of a text as words, or the error.
     fn read(text: &str) -> String {
-        let mut events = Events::new(text, LIMITS);
-        let mut out = Vec::new();
-        loop {
-            match events.next_event() {
-                Ok((_, Event::End)) => return out.join(" "),
-                Ok((line, Event::Scalar(scalar))) => out.push(format!("{line}:{}", scalar.text)),
-                Ok((_, event)) => out.push(format!("{event:?}")),
-                Err(error) => return error.to_string(),
+        let words = super::read(text, LIMITS, |events| {
+            let mut out = Vec::new();
+            loop {
+                match events.next_event()? {
+                    (_, Event::End) => return Ok(out.join(" ")),
+                    (line, Event::Scalar(scalar)) => out.push(format!("{line}:{}", scalar.text)),
+                    (_, event) => out.push(format!("{event:?}")),
+                }
             }
+        });
+        words.unwrap_or_else(|error| error.to_string())
+    }
+
+    #[test]
+    fn reads_what_only_go_accepts() {
+        for (text, valid) in [
+            (
+                "ä: [cat, -]\nb: {c: -, d: [-,-]}",
+                "ä: [cat, '-']\nb: {c: '-', d: ['-','-']}",
+            ),
+            (
+                "a: \"x\"# c\nb: [y]#c\nc: |#c\n  z\n",
+                "a: x\nb: [y]\nc: |\n  z\n",
+            ),
+            (r#"a: "it\'s \\' \" \'""#, r#"a: "it's \\' \" '""#),
+            (
+                "a:\n  b: [\n\tx,\n\t{y: z,\n\t},\n\t]\n",
+                "a:\n  b: [\n   x,\n   {y: z,\n   },\n   ]\n",
+            ),
+            ("a: !!binary |\n  aG\n  k=\n", "a:\n  hi\n"),
+            ("a: !secret b\nc: !!set {}", "a: b\nc: {}"),
+        ] {
+            assert!(read(valid).starts_with("Document"), "{valid:?}");
+            assert_eq!(read(text), read(valid), "{text:?}");
         }
+    }
+
+    #[test]
+    fn finds_comments() {
+        let found = comments("# a\nb: ['# no', -] # c\nd: |\n  # no\n");
+        assert_eq!(found, [(1, "# a".to_owned()), (2, "# c".to_owned())]);
     }
 
     #[test]
@@ -343,12 +429,18 @@ mod tests {
                 "a: &a [*a]\n",
                 "line 1: an alias cannot be part of the node that it refers to",
             ),
-            ("a:\n  !!binary aGk=\n", "line 2: unknown tag `!!binary`"),
+            ("a:\n  !!binary a\n", "line 2: `!!binary` requires base64"),
+            ("a:\n\tb: [-]\n", "line 2: "),
+            ("a: [-]\nb: \"\\q\" # \\'\n", "line 2: "),
+            (
+                &"[".repeat(300),
+                "line 1: the document is nested too deeply",
+            ),
             ("a: *nowhere\n", "line 1: "),
             ("a: 1\n b: 2\n", "line 2: "),
             (
                 &format!("{}{}", "[".repeat(30), "]".repeat(30)),
-                "line 1: the document is nested too deeply",
+                "line 1: the document is nested too deeply: the limit is 20 levels",
             ),
         ] {
             assert!(read(text).starts_with(message), "{text:?}: {}", read(text));
@@ -362,7 +454,7 @@ mod tests {
             let list = vec![format!("*a{}", i - 1); 10].join(", ");
             text = format!("{text}a{i}: &a{i} [{list}]\n");
         }
-        assert!(read(&text).ends_with("the document is too large"));
+        assert!(read(&text).ends_with("more than 1000 keys and values"));
     }
 
     #[test]
@@ -370,7 +462,7 @@ mod tests {
         let text = format!("a: &a \"{}\"\nb: [*a, *a, *a]\n", "x".repeat(4_000));
         assert_eq!(
             read(&text),
-            "line 1: the document is too large, because aliases repeat this text too often"
+            "line 1: aliases repeat more than 10000 bytes of text"
         );
         assert!(read(&text.replace("*a, *a, *a", "*a, *a")).ends_with("ListEnd MapEnd"));
     }

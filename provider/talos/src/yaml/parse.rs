@@ -1,7 +1,7 @@
 //! Parses documents.
 
 pub use yaml_events::YamlError;
-use yaml_events::{Event, Events, KeyIndex, Limits};
+use yaml_events::{Event, Events, KeyIndex, Limits, ScalarTag};
 use zeroize::Zeroizing;
 
 use super::{Entry, Node, Scalar, Value};
@@ -15,15 +15,16 @@ pub(crate) const LIMITS: Limits = Limits {
 
 /// Parses all documents of a text. Leaves out empty documents.
 pub fn parse(text: &str) -> Result<Vec<Node>, YamlError> {
-    let mut events = Events::new(text, LIMITS);
-    let mut documents = Vec::new();
-    while let (_, Event::Document) = events.next_event()? {
-        let document = next_node(&mut events)?;
-        if !document.is_null() {
-            documents.push(document);
+    yaml_events::read(text, LIMITS, |events| {
+        let mut documents = Vec::new();
+        while let (_, Event::Document) = events.next_event()? {
+            let document = next_node(events)?;
+            if !document.is_null() {
+                documents.push(document);
+            }
         }
-    }
-    Ok(documents)
+        Ok(documents)
+    })
 }
 
 fn next_node(events: &mut Events<'_>) -> Result<Node, YamlError> {
@@ -33,8 +34,17 @@ fn next_node(events: &mut Events<'_>) -> Result<Node, YamlError> {
 
 fn node<'t>(events: &mut Events<'t>, line: usize, event: Event<'t>) -> Result<Node, YamlError> {
     let value = match event {
+        Event::Scalar(scalar)
+            if scalar.tag == Some(ScalarTag::Binary)
+                && scalar.text.contains(char::REPLACEMENT_CHARACTER) =>
+        {
+            return Err(YamlError::new(line, "`!!binary` must encode UTF-8 text"));
+        }
         Event::Scalar(scalar) => Value::Scalar(Scalar {
-            plain: scalar.plain && scalar.tag != Some("str"),
+            plain: match scalar.tag {
+                None | Some(ScalarTag::NonSpecific) => scalar.plain,
+                Some(tag) => tag == ScalarTag::Typed,
+            },
             text: Zeroizing::new(scalar.text.into_owned()),
         }),
         Event::List => {
@@ -129,7 +139,7 @@ mod tests {
                 "line 3: duplicate key `a`, first used on line 1",
             ),
             ("a: 1\n b: 2\n", "line 2"),
-            ("a: !!binary aGk=\n", "line 1: unknown tag"),
+            ("a: !!binary /w==\n", "line 1: `!!binary` must encode"),
             ("a: *nowhere\n", "line 1"),
             (
                 "? [1, 2]\n: x\n",
@@ -142,6 +152,13 @@ mod tests {
                 message(text)
             );
         }
+    }
+
+    #[test]
+    fn reads_what_talos_reads() {
+        let documents = parse("a: [cat, -]\nb: !!binary aGk=\nc: !secret null\n").unwrap();
+        let text = |key| documents[0].get(key).and_then(Node::scalar);
+        assert_eq!((text("b"), text("c")), (Some("hi"), Some("null")));
     }
 
     #[test]

@@ -10,5 +10,5 @@ mod scalar;
 pub use emit::emit;
 pub use json::emit_json;
 pub use node::{Entry, Kind, Node};
-pub use parse::{YamlError, duplicate_key, parse, parse_one};
+pub use parse::{YamlError, comments, duplicate_key, parse, parse_one, parse_strict};
 pub use scalar::number_from_float;
