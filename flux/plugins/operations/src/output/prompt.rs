@@ -1,13 +1,12 @@
 //! Questions on the terminal.
 
-use std::fs::File;
 use std::io::{IsTerminal as _, Write as _};
 
-use dialoguer::Password;
-use dialoguer::console::Term;
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::SCREEN;
 
+use crate::clients::process::blocking;
+use crate::output::hidden_input;
 use crate::output::secret::Secret;
 
 /// Asks a question, and returns the answer. `option` is what replaces the answer if there is no
@@ -36,27 +35,7 @@ pub async fn ask_secret(question: &str) -> Result<Option<Secret>> {
         return Ok(None);
     }
     let question = question.to_owned();
-    let read = move || {
-        let prompt = Password::new()
-            .with_prompt(question)
-            .allow_empty_password(true);
-        prompt.interact_on(&terminal()?).map(Secret::from)
-    };
-    let answer = tokio::task::spawn_blocking(read)
-        .await
-        .map_err(|_| Error::new("cancelled"))?
-        .map_err(|error| Error::new(format!("cannot read the answer: {error}")))?;
-    let answer = answer.expose().trim();
-    Ok((!answer.is_empty()).then(|| Secret::from(answer.to_owned()).conceal()))
-}
-
-/// Returns the user's terminal, even if standard error goes to a log.
-fn terminal() -> std::io::Result<Term> {
-    if std::io::stderr().is_terminal() {
-        return Ok(Term::stderr());
-    }
-    let device = File::options().write(true).open("/dev/tty")?;
-    Ok(Term::read_write_pair(std::io::stdin(), device))
+    blocking(move || hidden_input::read(&question)).await
 }
 
 /// Returns whether the answer is yes. The default is no.

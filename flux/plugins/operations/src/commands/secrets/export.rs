@@ -1,14 +1,13 @@
 //! `flux inferadb secrets export`.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
 use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
 use serde::Serialize;
-use tempfile::NamedTempFile;
+use user_files::Content;
 
 use crate::clients::inventory::{Fleet, RepositoryArgs};
 use crate::clients::process::Program;
@@ -103,7 +102,9 @@ pub(super) async fn run(args: &ExportArgs) -> Result<Status> {
     let encrypted = encrypt(args, &export).await?;
     let file = args.file.clone();
     blocking(move || {
-        create(&file, encrypted.expose()).map_err(|error| Error::file("create", &file, error))
+        // An existing file may have the only copy of an earlier key.
+        user_files::create(&file, encrypted.expose().as_bytes(), Content::Secret)
+            .map_err(|error| Error::file("create", &file, error))
     })
     .await?;
     export_marker::write(&args.repository.root()?, &args.environment).await?;
@@ -134,15 +135,6 @@ async fn encrypt(args: &ExportArgs, export: &Export) -> Result<Secret> {
         .input(export.text())
         .output()
         .await
-}
-
-/// Creates a complete file or none. An existing one may have the only copy of an earlier key.
-fn create(path: &Path, text: &str) -> std::io::Result<()> {
-    let mut file = NamedTempFile::new_in(path.parent().unwrap_or(path))?;
-    file.write_all(text.as_bytes())?;
-    file.as_file().sync_all()?;
-    file.persist_noclobber(path)?;
-    Ok(())
 }
 
 impl Report for Exported<'_> {

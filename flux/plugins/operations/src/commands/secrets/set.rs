@@ -1,6 +1,7 @@
 //! `flux inferadb secrets set`.
 
 use std::io::IsTerminal as _;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
@@ -9,6 +10,7 @@ use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
 use serde::Serialize;
 
+use super::env_file::{self, is_name};
 use super::export::open_store;
 use crate::clients::inventory::{Fleet, RepositoryArgs};
 use crate::clients::process::blocking;
@@ -22,8 +24,9 @@ use crate::secrets::secret_store::{Properties, key_of_app};
 /// Set secret variables of an app, and restart the pods that read the variables.
 ///
 /// Asks for each value with hidden input. Without a terminal, the command reads one value from
-/// standard input. The values go into the environment's store, and from there into the Secret `env`
-/// in the app's namespace. In a cloud, the command also works before the app or the cluster exists.
+/// standard input. A single line loses its line ending, and several lines are stored as they are.
+/// The values go into the environment's store, and from there into the Secret `env` in the app's
+/// namespace. In a cloud, the command also works before the app or the cluster exists.
 ///
 /// After an interruption, run the command again.
 ///
@@ -36,6 +39,9 @@ use crate::secrets::secret_store::{Properties, key_of_app};
   # Read a value from another program
   openssl rand -hex 32 | flux inferadb secrets set production shop SECRET_KEY
 
+  # Set all variables of a file
+  flux inferadb secrets set production shop --env-file .env
+
   # Remove a variable
   flux inferadb secrets set production shop SMTP_PASSWORD --remove")]
 pub(super) struct SetArgs {
@@ -46,8 +52,11 @@ pub(super) struct SetArgs {
     #[arg(value_name = "APP")]
     app: String,
     /// Names of the variables, such as `SECRET_KEY`
-    #[arg(value_name = "VARIABLE", required = true)]
+    #[arg(value_name = "VARIABLE", required_unless_present = "env_file")]
     variables: Vec<String>,
+    /// Set the variables of a file with lines such as `NAME=VALUE`
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["variables", "remove"])]
+    env_file: Option<PathBuf>,
     /// Remove the variables instead
     #[arg(long)]
     remove: bool,
@@ -137,11 +146,7 @@ pub(super) async fn run(args: &SetArgs) -> Result<Status> {
 
 /// No message has a variable, because it could be a value in the wrong place.
 async fn check_names(args: &SetArgs) -> Result<()> {
-    let is_name = |name: &String| {
-        name.starts_with(|c: char| !c.is_ascii_digit())
-            && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')
-    };
-    if !args.variables.iter().all(is_name) {
+    if !args.variables.iter().all(|name| is_name(name)) {
         return Err(Error::new("a variable's name can only have letters, digits and `_`")
             .next("Pass only the names. The command asks for the values, so that no history has them."));
     }
@@ -170,6 +175,13 @@ async fn check_names(args: &SetArgs) -> Result<()> {
 }
 
 async fn read_values(args: &SetArgs) -> Result<Properties> {
+    if let Some(file) = args.env_file.clone() {
+        return blocking(move || {
+            let text = user_files::read(&file).map_err(|error| Error::file("read", &file, error));
+            env_file::parse(&text?.into())
+        })
+        .await;
+    }
     let mut values = Properties::new();
     for name in &args.variables {
         let value = if std::io::stdin().is_terminal() {
@@ -189,15 +201,12 @@ async fn read_values(args: &SetArgs) -> Result<Properties> {
     Ok(values)
 }
 
-/// Drops the line break with which most programs end their output.
 fn read_input() -> Result<Option<Secret>> {
-    let text = std::io::read_to_string(std::io::stdin()).map_err(|error| {
+    let text = user_files::read_from(std::io::stdin()).map_err(|error| {
         Error::new(format!("cannot read standard input: {error}"))
             .next("A variable must be text. Encode other data with `base64`.")
     });
-    let text = Secret::from(text?);
-    let value = text.expose().strip_suffix('\n').unwrap_or(text.expose());
-    Ok((!value.is_empty()).then(|| Secret::from(value.to_owned()).conceal()))
+    Secret::from_input(Secret::from(text?).expose())
 }
 
 impl Report for Outcome<'_> {
