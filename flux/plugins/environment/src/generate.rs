@@ -4,13 +4,14 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use inferadb_fleet::repository::tree::path_on_disk;
+use inferadb_go_compat::yaml;
 
 use crate::deployed::{applied_file, applied_folder, roles_file};
 use crate::environment::Environment;
 use crate::error::{EnvironmentError, Result};
 use crate::generated_file::{self, GeneratedFile, header, source_of};
 use crate::settings::{Release, schema};
+use crate::writing::{self, WriteLock};
 use crate::{ci, flux, starter_files, terraform};
 
 impl Environment {
@@ -27,6 +28,7 @@ impl Environment {
                 self.file()
             )));
         }
+        self.check_new_names()?;
         let mut texts = terraform::files(self);
         texts.extend(flux::secrets_placeholders(self));
         texts.extend(
@@ -106,26 +108,36 @@ impl Environment {
         root: &Path,
         mut files: Vec<GeneratedFile>,
     ) -> Result<Vec<String>> {
-        files.extend(self.generated_files()?);
+        let _lock = WriteLock::take(root)?;
+        let generated = self.generated_files()?;
+        let stale = generated.iter().filter(|file| file.stale_line.is_some());
+        files.retain(|file| stale.clone().all(|other| other.path != file.path));
+        files.extend(generated);
         let obsolete = self.obsolete_besides(&files);
-        let mut starters = starter_files::missing(self)?;
+        let mut starters = starter_files::missing(self, root)?;
         starters.retain(|starter| files.iter().all(|file| file.path != starter.path));
         files.extend(starters);
-        files.retain(|file| file.stale_line.is_some());
-        for file in &files {
-            path_on_disk(root, &file.path)?;
+        writing::change(root, files, obsolete)
+    }
+
+    /// Flux substitutes these names without quotes, so a region `no` would become `false` in its
+    /// cluster. A deployed region cannot be renamed, so it keeps its name.
+    fn check_new_names(&self) -> Result<()> {
+        let name = self.name();
+        let is_new = |region: &&str| !self.tree.has_file(&applied_file(name, region));
+        let regions = self.regions().iter().map(|region| region.name.as_str());
+        let own = (!self.tree.has_folder(&applied_folder(name))).then_some(name);
+        let is_text = |word: &str| yaml::parse_one(word).is_ok_and(|node| node.text().is_some());
+        match regions
+            .filter(is_new)
+            .chain(own)
+            .find(|word| !is_text(word))
+        {
+            Some(word) => Err(EnvironmentError::Usage(format!(
+                "YAML does not read `{word}` as a name where Flux substitutes it. Choose another one."
+            ))),
+            None => Ok(()),
         }
-        for file in &files {
-            file.write(root)?;
-        }
-        for path in &obsolete {
-            generated_file::delete(root, path)?;
-        }
-        Ok(files
-            .into_iter()
-            .map(|file| file.path)
-            .chain(obsolete)
-            .collect())
     }
 
     /// Returns the folders that stay as they are until `apply`. Only the plugin of a release can
@@ -155,7 +167,8 @@ impl Environment {
     fn with_headers(&self, texts: BTreeMap<String, String>) -> Result<Vec<GeneratedFile>> {
         let name = self.name();
         let with_header = |(path, text): (String, String)| {
-            let old = self.tree.text(&path).unwrap_or_default();
+            let old = self.tree.has_file(&path).then(|| self.tree.text(&path));
+            let old = old.transpose()?.unwrap_or_default();
             match source_of(&old) {
                 Some(other) if other != name => Err(EnvironmentError::Usage(format!(
                     "`{path}` belongs to the environment {other}. Set another `cluster_prefix` for {name}."

@@ -2,10 +2,10 @@
 
 use std::path::Path;
 
-use inferadb_fleet::error::Error;
-use inferadb_fleet::repository::tree::{Tree, path_on_disk};
+use inferadb_fleet::repository::tree::Tree;
 
 use crate::error::Result;
+use crate::writing;
 
 const HEADER_START: &str = "# Generated from environments/";
 /// The folders that can contain files with a header.
@@ -27,6 +27,8 @@ pub struct GeneratedFile {
     pub content: String,
     /// The first line that differs in the working tree, or `None` if the file is up to date.
     pub stale_line: Option<usize>,
+    /// Whether the repository lacks the file, so that writing it must replace nothing.
+    pub(crate) is_new: bool,
 }
 
 impl GeneratedFile {
@@ -39,18 +41,26 @@ impl GeneratedFile {
             .count();
         let stale_line = (!old.lines().eq(content.lines())).then_some(same_lines + 1);
         Self {
+            is_new: !tree.has_file(&path),
             path,
             content,
             stale_line,
         }
     }
 
-    /// Writes the file, but not through a link.
+    /// Writes the file into any copy of the repository, whatever that copy has at its path.
     pub fn write(&self, root: &Path) -> Result<()> {
-        let path = path_on_disk(root, &self.path)?;
-        let written = std::fs::create_dir_all(path.parent().unwrap_or(root))
-            .and_then(|()| std::fs::write(&path, &self.content));
-        Ok(written.map_err(|source| Error::Write { path, source })?)
+        let file = Self {
+            stale_line: Some(1),
+            is_new: false,
+            ..self.clone()
+        };
+        Self::write_all(root, [file]).map(drop)
+    }
+
+    /// Writes all files that differ, or none. Returns their paths.
+    pub fn write_all(root: &Path, files: impl IntoIterator<Item = Self>) -> Result<Vec<String>> {
+        writing::change(root, files.into_iter().collect(), Vec::new())
     }
 }
 
@@ -79,19 +89,4 @@ pub(crate) fn with_header(tree: &Tree) -> impl Iterator<Item = (&str, String)> {
         // Terraform downloads the modules' whole repository, which has generated files too.
         .filter(|path| !path.contains("/.terraform/"))
         .filter_map(|path| Some((path, source_of(&tree.text(path).ok()?)?.to_owned())))
-}
-
-/// Deletes a file, and the folders that it leaves empty.
-pub(crate) fn delete(root: &Path, file: &str) -> Result<()> {
-    let path = path_on_disk(root, file)?;
-    std::fs::remove_file(&path).map_err(|source| Error::Write {
-        path: path.clone(),
-        source,
-    })?;
-    for folder in path.ancestors().skip(1).take(file.matches('/').count()) {
-        if std::fs::remove_dir(folder).is_err() {
-            break;
-        }
-    }
-    Ok(())
 }

@@ -1,6 +1,11 @@
 //! The files that `init` creates once. They belong to the user from then on, so environments with
 //! different releases never disagree about them.
 
+use std::path::Path;
+
+use inferadb_fleet::error::Error;
+use inferadb_fleet::repository::tree::path_on_disk;
+
 use crate::ci;
 use crate::environment::Environment;
 use crate::error::Result;
@@ -58,8 +63,10 @@ pub(crate) fn is_shared(path: &str) -> bool {
 }
 
 /// Returns the files that the repository does not have yet.
-pub(crate) fn missing(environment: &Environment) -> Result<Vec<GeneratedFile>> {
+pub(crate) fn missing(environment: &Environment, root: &Path) -> Result<Vec<GeneratedFile>> {
     let tree = &environment.tree;
+    // The tree lacks the files that Git ignores.
+    let exists = |path: &str| tree.has_file(path) || root.join(path).is_file();
     let mut texts = ci::files(environment);
     texts.retain(|path, _| is_shared(path));
     // A folder without this file is the user's too: Flux applies all its manifests.
@@ -71,27 +78,40 @@ pub(crate) fn missing(environment: &Environment) -> Result<Vec<GeneratedFile>> {
     let is_own_repository = environment.settings().release.pinned().is_some();
     if is_own_repository {
         texts.insert(".flux-inferadb.yaml".to_owned(), PLUGIN_SETTINGS.to_owned());
-        let has_rules = RENOVATE_FILES.iter().any(|path| tree.has_file(path));
+        let has_rules = RENOVATE_FILES.iter().any(|path| exists(path));
         if environment.profile().is_on_cloud() && !has_rules {
             texts.insert(RENOVATE_FILES[0].to_owned(), RENOVATE.to_owned());
         }
     }
-    texts.retain(|path, _| !tree.has_file(path));
-    if is_own_repository {
-        let old = if tree.has_file(".gitignore") {
-            tree.text(".gitignore")?
-        } else {
-            String::new()
-        };
-        let new = IGNORED
-            .into_iter()
-            .filter(|pattern| !old.lines().any(|line| line == *pattern));
-        // The user's own lines come last, so that their exceptions still apply.
-        let added: String = new.map(|pattern| format!("{pattern}\n")).collect();
-        texts.insert(".gitignore".to_owned(), added + &old);
-    }
-    Ok(texts
-        .into_iter()
+    texts.retain(|path, _| !is_shared(path) || !exists(path));
+    let files = texts.into_iter();
+    let mut files: Vec<_> = files
         .map(|(path, text)| GeneratedFile::new(tree, path, text))
-        .collect())
+        .collect();
+    if is_own_repository {
+        files.extend(with_ignored_patterns(root)?);
+    }
+    files.sort_by(|one, other| one.path.cmp(&other.path));
+    Ok(files)
+}
+
+/// Returns `.gitignore` with the patterns that it lacks, if it lacks any.
+fn with_ignored_patterns(root: &Path) -> Result<Option<GeneratedFile>> {
+    const FILE: &str = ".gitignore";
+    let path = path_on_disk(root, FILE)?;
+    let old = path.exists().then(|| user_files::read(&path)).transpose();
+    let old = old.map_err(|source| Error::Read { path, source })?;
+    let text = old.as_deref().unwrap_or_default();
+    let newline = if text.contains("\r\n") { "\r\n" } else { "\n" };
+    let new = IGNORED
+        .into_iter()
+        .filter(|pattern| !text.lines().any(|line| line == *pattern));
+    let added: String = new.flat_map(|pattern| [pattern, newline]).collect();
+    Ok((!added.is_empty()).then(|| GeneratedFile {
+        path: FILE.to_owned(),
+        // The user's own lines come last, so that their exceptions still apply.
+        content: added + text,
+        stale_line: Some(1),
+        is_new: old.is_none(),
+    }))
 }

@@ -1,5 +1,8 @@
 //! What `upgrade` changes before the plugin of the new release generates the other files.
 
+use std::path::Path;
+
+use inferadb_fleet::repository::tree::Tree;
 use serde_json::{Value as Json, json};
 
 use crate::deployed::{Roles, read_applied, roles_file};
@@ -43,9 +46,26 @@ impl Environment {
         ])
     }
 
-    /// Returns what the user must do for an upgrade, because no key keeps the earlier behavior.
-    pub fn upgrade_steps(&self) -> Vec<String> {
-        migration::steps(&self.tree, self.name(), self.settings())
+    /// Returns the release whose plugin generates the environment once it has these files.
+    pub fn release_with(&self, files: &[GeneratedFile]) -> Result<Option<Release>> {
+        Release::in_tree(&self.tree_with(files), self.name())
+    }
+
+    /// Writes the files of [`Environment::with_release`] and all that follow from them. Returns what
+    /// the user must do for the upgrade, because no key keeps the earlier behavior.
+    pub fn upgrade(&self, root: &Path, files: Vec<GeneratedFile>) -> Result<Vec<String>> {
+        let upgraded = Self::from_tree(&self.tree_with(&files), self.name())?;
+        let steps = migration::steps(&upgraded.tree, self.name(), upgraded.settings());
+        upgraded.check_changes()?;
+        upgraded.write_with(root, files)?;
+        Ok(steps)
+    }
+
+    fn tree_with(&self, files: &[GeneratedFile]) -> Tree {
+        let texts = files
+            .iter()
+            .map(|file| (file.path.clone(), file.content.clone()));
+        self.tree.edited(texts, &[])
     }
 
     fn text_with_release(&self, release: &Release, only: Option<&Region>) -> Result<String> {
@@ -55,15 +75,7 @@ impl Environment {
             let own = json!((*release != self.settings().release).then_some(release));
             return yaml_edit::set(&file, &text, &["regions", &region.name, "release"], &own);
         }
-        let (old, new) = (json!(self.settings().release), json!(release));
-        // Replacing the whole mapping would drop the user's comments in it.
-        if let (Some(old_keys), Some(new_keys)) = (old.as_object(), new.as_object()) {
-            for key in new_keys.keys().chain(old_keys.keys()) {
-                text = yaml_edit::set(&file, &text, &["release", key], &new[key])?;
-            }
-        } else {
-            text = yaml_edit::set(&file, &text, &["release"], &new)?;
-        }
+        text = yaml_edit::set(&file, &text, &["release"], &json!(release))?;
         for region in self.regions() {
             let path = ["regions", &region.name, "release"];
             text = yaml_edit::set(&file, &text, &path, &Json::Null)?;

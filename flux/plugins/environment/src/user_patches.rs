@@ -41,7 +41,7 @@ pub(crate) fn without(values: &Json) -> Json {
 
 /// Returns the list of patches in a file.
 pub(crate) fn read(tree: &Tree, file: &str) -> Result<Json> {
-    let list = yaml_edit::parse(file, &tree.text(file)?)?.to_json();
+    let list = yaml_edit::parse_strict(file, &tree.text(file)?)?.to_json();
     let is_patch = |item: &Json| {
         let mut keys = item.as_object().into_iter().flat_map(|it| it.keys());
         item["patch"].is_string() && keys.all(|key| key == "patch" || key == "target")

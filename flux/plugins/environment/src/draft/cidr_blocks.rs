@@ -9,7 +9,6 @@ use super::file::Draft;
 use crate::environment::{Environment, file_of};
 use crate::error::{EnvironmentError, Result};
 use crate::validation::overlap;
-use crate::yaml_edit;
 
 pub(super) const KEYS: [&str; 3] = ["cidr_block", "pod_cidr", "service_cidr"];
 
@@ -80,10 +79,7 @@ fn used_blocks(draft: &Draft, cloud: ProviderType, region: &str) -> Result<Vec<(
     for name in Environment::names_in(&draft.tree) {
         if name != draft.name {
             let file = file_of(name);
-            add(
-                name,
-                &yaml_edit::parse(&file, &draft.tree.text(&file)?)?.to_json(),
-            );
+            add(name, &crate::read_values(&file, &draft.tree.text(&file)?)?);
         }
     }
     Ok(used)

@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 use inferadb_fleet::repository::tree::Tree;
+use inferadb_go_compat::yaml;
 use serde::Deserialize as _;
 use serde_json::{Value as Json, json};
 
@@ -17,9 +18,11 @@ use crate::generated_file::GeneratedFile;
 use crate::migration;
 use crate::settings::{Component, FORMAT, Profile, Release, schema, schema_at, unmet_scope};
 use crate::validation;
+use crate::writing::WriteLock;
 use crate::yaml_edit;
 
-/// Changes to an environment's file. Nothing is written before [`Draft::save`].
+/// Changes to an environment's file. Nothing is written before [`Draft::save`]. A command holds
+/// the [`WriteLock`] from before it opens the draft, so that other commands wait for its change.
 #[derive(Clone, Debug)]
 pub struct Draft {
     pub(super) name: String,
@@ -29,6 +32,8 @@ pub struct Draft {
     text: Option<String>,
     /// The regions whose deployed values do not count.
     undeployed: Vec<String>,
+    /// The file as it was read. An editor takes no lock, and can save it while `init` asks.
+    original: Option<Vec<u8>>,
 }
 
 impl Draft {
@@ -44,6 +49,7 @@ impl Draft {
             values["cluster_prefix"] = json!("prod");
         }
         Ok(Self {
+            original: None,
             name: name.to_owned(),
             tree: Tree::from_folder(root)?,
             values,
@@ -67,14 +73,16 @@ impl Draft {
             }
             return Ok(None);
         }
+        let original = Some(tree.bytes(&file)?);
         let text = migration::migrate_text(&tree, name, &file, &tree.text(&file)?)?;
-        let values = yaml_edit::parse(&file, &text)?.to_json();
+        let values = validation::read_values(&file, &text)?;
         Ok(Some(Self {
             name: name.to_owned(),
             tree,
             values,
             text: Some(text),
             undeployed: Vec::new(),
+            original,
         }))
     }
 
@@ -92,13 +100,16 @@ impl Draft {
 
     /// Returns the value at a path such as `replicas.engine.max`, or null.
     pub fn get(&self, path: &str) -> &Json {
-        path.split('.').fold(&self.values, |value, key| &value[key])
+        keys_of(path)
+            .into_iter()
+            .fold(&self.values, |value, key| &value[key])
     }
 
     /// Sets the value at a path such as `replicas.engine.max`. Null removes the key.
     pub fn set(&mut self, path: &str, value: impl Into<Json>) -> Result<()> {
-        let path: Vec<&str> = path.split('.').collect();
-        let value = value.into();
+        let path = keys_of(path);
+        let mut value = value.into();
+        validation::respell_at(&path, &mut value);
         if !value.is_null() {
             validation::check_value(&path, &value).map_err(EnvironmentError::Usage)?;
         }
@@ -107,6 +118,31 @@ impl Draft {
         }
         yaml_edit::set_in(&mut self.values, &path, &value);
         Ok(())
+    }
+
+    /// Like [`Draft::set`], for a value in YAML. A key for text takes all of it, so that `2024.10`
+    /// and `ticket #42` need no quotes.
+    pub fn set_from_text(&mut self, path: &str, text: &str) -> Result<()> {
+        let is_literal = schema_at(&keys_of(path))["type"] == "string"
+            && !text.starts_with(['"', '\''])
+            && !matches!(text, "null" | "~");
+        if is_literal {
+            return self.set(path, text);
+        }
+        let value = yaml::parse_strict(text).map_err(|error| {
+            EnvironmentError::Usage(format!(
+                "the value of `{path}` is not valid YAML: {}. Use a form such as `--set \
+                 replicas.engine.max=4`.",
+                error.message.trim_end_matches('.')
+            ))
+        })?;
+        if !yaml::comments(text).is_empty() {
+            return Err(EnvironmentError::Usage(format!(
+                "the value of `{path}` has a `#`, which starts a comment in YAML. Put the text \
+                 with the `#` in quotes."
+            )));
+        }
+        self.set(path, value.to_json())
     }
 
     /// Returns the components that the file lists.
@@ -246,7 +282,15 @@ impl Draft {
 
     /// Also writes files that belong to the user, each with its path.
     pub fn save_with(&self, root: &Path, files: Vec<(String, String)>) -> Result<Vec<String>> {
-        let files = std::iter::once((file_of(&self.name), self.text())).chain(files);
+        let _lock = WriteLock::take(root)?;
+        let file = file_of(&self.name);
+        if std::fs::read(root.join(&file)).ok() != self.original {
+            return Err(EnvironmentError::Usage(format!(
+                "`{file}` has changed while this command ran. No file was changed. Run the command \
+                 again."
+            )));
+        }
+        let files = std::iter::once((file, self.text())).chain(files);
         let files = files.map(|(path, text)| GeneratedFile::new(&self.tree, path, text));
         self.environment()?.write_with(root, files.collect())
     }
@@ -313,4 +357,21 @@ impl Draft {
     fn region_names(&self) -> Vec<String> {
         self.regions().map(|(name, _)| name.clone()).collect()
     }
+}
+
+/// Splits a path at its dots. In a mapping whose values have no keys, the rest is one key, as in
+/// `registry_mirrors.docker.io`.
+fn keys_of(path: &str) -> Vec<&str> {
+    let mut keys = Vec::new();
+    let mut rest = path;
+    while let Some((key, after)) = rest.split_once('.') {
+        let values = &schema_at(&keys)["additionalProperties"]["type"];
+        if values.is_string() && values != "object" {
+            break;
+        }
+        keys.push(key);
+        rest = after;
+    }
+    keys.push(rest);
+    keys
 }

@@ -7,7 +7,7 @@ use serde_json::{Value as Json, json};
 use super::file::Draft;
 use crate::error::{EnvironmentError, Result};
 use crate::settings::{Component, NO_HEALTH_CHECK, PodSecurity, name_for};
-use crate::validation::check_value;
+use crate::validation::{check_value, respell_at};
 
 /// The grammar of `github.com/distribution/reference`, without IPv6 addresses.
 const IMAGE: &str = r"(?x)
@@ -72,6 +72,12 @@ impl Draft {
     /// [`Draft::save_with`].
     pub fn add_app(&mut self, new: &NewApp) -> Result<Vec<(String, String)>> {
         let usage = EnvironmentError::Usage;
+        let mut hosts = json!(new.hosts);
+        respell_at(&["apps", &new.name, "hosts"], &mut hosts);
+        let new = &NewApp {
+            hosts: serde_json::from_value(hosts).unwrap_or_default(),
+            ..new.clone()
+        };
         let name = &new.name;
         let folder = format!("apps/{}/{name}", self.name);
         let (image, publisher) = full_name(&new.image).map_err(usage)?;

@@ -1,32 +1,25 @@
 //! Reads the file. Each error has the line of its key.
 
-use inferadb_go_compat::yaml::{self, Kind, Node};
+use inferadb_go_compat::yaml::{Kind, Node};
 use ipnet::Ipv4Net;
-use jsonschema::ValidationError;
-use jsonschema::error::ValidationErrorKind;
+use jsonschema::error::{TypeKind, ValidationErrorKind};
+use jsonschema::{JsonType, ValidationError};
 use serde::Deserialize as _;
 use serde_json::Value as Json;
 
-use super::checks;
+use super::{checks, spelling};
 use crate::error::{EnvironmentError, Result};
 use crate::settings::{Problem, Settings, formats, schema, schema_at, unmet_scope};
 use crate::yaml_edit;
 
 /// Returns the settings in the values of an environment's file. Errors have the lines of its text.
 pub(crate) fn parse(name: &str, file: &str, text: &str, values: &Json) -> Result<Settings> {
-    let document = yaml_edit::parse(file, text)?;
+    let document = yaml_edit::parse_strict(file, text)?;
     let invalid = |line, message| EnvironmentError::Invalid {
         file: file.to_owned(),
         line,
         message,
     };
-    // Of two equal keys, the second would silently replace the first.
-    if let Some(line) = yaml::duplicate_key(text) {
-        return Err(invalid(
-            line,
-            "this key is set twice. Remove one.".to_owned(),
-        ));
-    }
     read(name, values)
         .map_err(|problem| invalid(line_of(&document, &problem.path), problem.message))
 }
@@ -120,10 +113,26 @@ fn describe(start: &[&str], error: &ValidationError<'_>) -> Problem {
             "expected a mapping. Write one `KEY: VALUE` on each line.",
         ),
         // No message has the value: a URL can contain a token.
-        ValidationErrorKind::Pattern { .. } | ValidationErrorKind::Enum { .. } => Problem::new(
+        ValidationErrorKind::Pattern { pattern } => {
+            let why = spelling::cause(pattern, error.instance().as_str().unwrap_or_default());
+            let message = format!("`{}` is invalid: {why}.{}", path.join("."), advice(&path));
+            Problem::new(&path, message)
+        }
+        ValidationErrorKind::Enum { .. } => Problem::new(
             &path,
             format!("`{}` is invalid.{}", path.join("."), advice(&path)),
         ),
+        ValidationErrorKind::Type {
+            kind: TypeKind::Single(JsonType::String),
+        } if error.instance().is_number() || error.instance().is_boolean() => {
+            let message = format!(
+                "`{}` is invalid: YAML reads it as a number or a boolean, and not as text. Put it \
+                 in quotes.{}",
+                path.join("."),
+                advice(&path)
+            );
+            Problem::new(&path, message)
+        }
         _ => {
             let why = error.masked_with("it");
             let message = format!("`{}` is invalid: {why}.{}", path.join("."), advice(&path));
