@@ -167,7 +167,7 @@ async fn writes_nothing_unless_all_values_are_valid() {
 
     Nothing was changed.
     error: the component `costs` is not supported in the profile `trial`. Remove it, or use `staging` or `production`.
-    error: `git_url` is invalid. URL of this Git repository: HTTPS without credentials, or `ssh://USER@HOST/PATH` on port 22 or 443. Use a value such as `https://github.com/example/deploy.git`.
+    error: `git_url` is invalid: it has a user name or a password. URL of this Git repository: HTTPS without credentials, or `ssh://USER@HOST/PATH` on port 22 or 443. Use a value such as `https://github.com/example/deploy.git`.
     error: unknown key `image_tags.ledger`. Use one of: engine, control, dashboard.
     error: without Tailscale's subnet routers, nobody can reach the clusters. Set `admin_cidrs` to your own addresses.
     ");

@@ -196,7 +196,7 @@ pub(crate) fn parse<T: DeserializeOwned>(file: &str, text: &str) -> Result<T> {
 }
 
 pub(crate) fn parse_any_format<T: DeserializeOwned>(file: &str, text: &str) -> Result<T> {
-    let values = yaml::parse_one(text).map_err(|error| invalid(file, &error.to_string()))?;
+    let values = yaml::parse_strict(text).map_err(|error| invalid(file, &error.to_string()))?;
     T::deserialize(values.to_json()).map_err(|error| invalid(file, &error.to_string()))
 }
 

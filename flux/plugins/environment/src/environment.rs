@@ -14,7 +14,6 @@ use crate::migration;
 use crate::settings::{Home, Profile, Redundancy, Region, Release, Settings};
 use crate::user_patches;
 use crate::validation;
-use crate::yaml_edit;
 
 /// An environment whose file is complete and valid.
 #[derive(Clone, Debug)]
@@ -65,7 +64,7 @@ impl Environment {
     pub fn from_text(tree: &Tree, name: &str, text: &str) -> Result<Self> {
         validation::check_name(name).map_err(EnvironmentError::Usage)?;
         let file = file_of(name);
-        let mut values = yaml_edit::parse(&file, text)?.to_json();
+        let mut values = validation::read_values(&file, text)?;
         migration::identify(tree, name, None, &mut values);
         migration::refuse_newer(&file, &values)?;
         let awaits_upgrade = migration::is_needed(&values);
@@ -101,6 +100,7 @@ impl Environment {
         let is_applied = tree.has_file(&deployed);
         let file = if is_applied { deployed } else { file_of(name) };
         let mut values: Json = deployed::read(tree, &file, false)?.unwrap_or_default();
+        validation::respell_at(&[], &mut values);
         migration::identify(tree, name, Some(region), &mut values);
         migration::migrate(&mut values);
         let invalid = |why: &str| deployed::invalid(&file, why);

@@ -6,7 +6,7 @@
 //! `terraform`, `flux` and `ci`. `deployed` has what `failover` and `apply` decide, and `changes`
 //! leads from there to the file. `cost` estimates the monthly bill, and `rules` extends `validate`.
 //! `cluster_file` is what the commands for running clusters read, and `migration` reads what earlier
-//! releases have stored.
+//! releases have stored. `writing` changes the files on disk.
 
 mod buckets;
 mod changes;
@@ -37,6 +37,7 @@ pub mod terraform;
 mod upgrade;
 mod user_patches;
 mod validation;
+mod writing;
 mod yaml_edit;
 
 pub use changes::{KeyChange, Observed, Overlap, SmallerDatabase, Stage, Step};
@@ -58,3 +59,5 @@ pub use prices::Prices;
 pub use rules::{GUARDED_SETTINGS, RULES};
 pub use settings::{Component, Home, PinnedRelease, Profile, Region, Release, Settings};
 pub use starter_files::SHARED_FILES;
+pub use validation::read_values;
+pub use writing::WriteLock;

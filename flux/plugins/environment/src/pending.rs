@@ -11,7 +11,7 @@ use crate::deployed::{self, applied_file};
 use crate::environment::{Environment, file_of};
 use crate::error::{EnvironmentError, Result};
 use crate::settings::{App, Region};
-use crate::{migration, user_patches, yaml_edit};
+use crate::{migration, user_patches};
 
 /// Returns the changes that await `apply` in each region of an environment, at a commit. It works
 /// with the files of any release.
@@ -70,7 +70,7 @@ fn read_values(tree: &Tree, name: &str) -> Result<(Json, BTreeMap<String, Deploy
     if !tree.has_file(&file) {
         return Ok(Default::default());
     }
-    let mut values = yaml_edit::parse(&file, &tree.text(&file)?)?.to_json();
+    let mut values = crate::read_values(&file, &tree.text(&file)?)?;
     migration::identify(tree, name, None, &mut values);
     user_patches::add(tree, name, &mut values);
     let regions = deployed::read_applied(tree, name, &values)?;

@@ -14,9 +14,9 @@ use crate::deployed::read_applied;
 use crate::environment::{Environment, file_of};
 use crate::error::{EnvironmentError, Result};
 use crate::generated_file::source_of;
+use crate::migration;
 use crate::settings::Release;
 use crate::validation::check_value;
-use crate::{migration, yaml_edit};
 
 impl Release {
     /// Returns the release of the running plugin, which the installer writes beside it. A plugin
@@ -62,7 +62,7 @@ impl Release {
         if !tree.has_file(&file) {
             return Ok(None);
         }
-        let values = yaml_edit::parse(&file, &tree.text(&file)?)?.to_json();
+        let values = crate::read_values(&file, &tree.text(&file)?)?;
         let regions = values["regions"]
             .as_object()
             .into_iter()

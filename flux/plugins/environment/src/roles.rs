@@ -20,7 +20,7 @@ impl Environment {
     /// Returns the active region of an environment, whatever its file says.
     pub fn active_region_of(root: &Path, name: &str) -> Result<String> {
         let file = roles_file(name);
-        let text = std::fs::read_to_string(root.join(&file));
+        let text = user_files::read(&root.join(&file));
         let text = text.map_err(|error| invalid(&file, &error.to_string()))?;
         Ok(deployed::parse::<Roles>(&file, &text)?.active_region)
     }

@@ -86,8 +86,8 @@ pub enum Error {
         line: usize,
         synced: String,
     },
-    #[error("{0}: not valid UTF-8")]
-    Encoding(String),
+    #[error("{0}: {1}.")]
+    Encoding(String, user_files::NotText),
     /// An invalid argument, or another error with a complete message.
     #[error("{0}")]
     Usage(String),
@@ -259,7 +259,8 @@ impl Error {
             | Error::OtherRoot { path, line, .. }
             | Error::NoSyncedFolder { path, line, .. }
             | Error::Remote { path, line, .. } => Some((path, *line)),
-            Error::Encoding(path) | Error::Type { path, .. } => Some((path, 1)),
+            Error::Encoding(path, cause) => Some((path, cause.line)),
+            Error::Type { path, .. } => Some((path, 1)),
             _ => None,
         }
     }
@@ -312,7 +313,7 @@ impl Error {
             | Error::IgnoredFile { path, .. }
             | Error::KustomizeAt { path, .. }
             | Error::Outside { path, .. }
-            | Error::Encoding(path)
+            | Error::Encoding(path, _)
             | Error::Type { path, .. }
             | Error::Remote { path, .. } => *path = replace(path),
             _ => {}

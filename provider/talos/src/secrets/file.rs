@@ -106,13 +106,15 @@ impl SecretsBundle {
 
     /// Reads a secrets file.
     pub fn from_file(file: &[u8]) -> Result<(Self, ClusterDetails), SecretsError> {
-        let text = std::str::from_utf8(file)
-            .map_err(|_| SecretsError::UnreadableFile("it is not UTF-8".to_owned()))?;
-        let documents =
-            yaml::parse(text).map_err(|error| SecretsError::UnreadableFile(error.to_string()))?;
-        let file = documents
-            .first()
-            .ok_or(SecretsError::Incomplete("content"))?;
+        let unreadable = |error: &dyn ToString| SecretsError::UnreadableFile(error.to_string());
+        let text = Zeroizing::new(user_files::decode(file).map_err(|error| unreadable(&error))?);
+        let documents = yaml::parse(&text).map_err(|error| unreadable(&error))?;
+        let file = match documents.as_slice() {
+            [] => return Err(SecretsError::Incomplete("content")),
+            [file, ..] if file.get("sops").is_some() => return Err(SecretsError::Encrypted),
+            [file] => file,
+            [_, second, ..] => return Err(SecretsError::SecondDocument(second.line)),
+        };
         let detail = |name| text_at(file, &[SECTION, name]).map(|text| text.to_string());
         if let Some(version) = detail(VERSION).filter(|version| version != CURRENT_VERSION) {
             return Err(SecretsError::NewerVersion(version));

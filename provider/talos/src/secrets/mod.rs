@@ -38,6 +38,12 @@ pub enum SecretsError {
     /// A file with secrets is not valid UTF-8 or YAML.
     #[error("it cannot be read: {0}")]
     UnreadableFile(String),
+    /// A file with secrets is still encrypted.
+    #[error("it is encrypted with SOPS")]
+    Encrypted,
+    /// A file with secrets has another document, which starts in this line.
+    #[error("it has a second YAML document in line {0}")]
+    SecondDocument(usize),
     /// A file with secrets is for a Talos version that this crate cannot configure.
     #[error("its config contract `{0}` is not supported")]
     UnsupportedContract(String),

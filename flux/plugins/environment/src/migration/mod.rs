@@ -112,7 +112,7 @@ pub(crate) fn migrate_text(
     file: &str,
     text: &str,
 ) -> Result<String> {
-    let mut values = yaml_edit::parse(file, text)?.to_json();
+    let mut values = crate::read_values(file, text)?;
     identify(tree, environment, None, &mut values);
     refuse_newer(file, &values)?;
     let edit = |text: String, (path, value): (Vec<&str>, Json)| {
@@ -150,7 +150,7 @@ pub(crate) fn for_releases(
     (file, text): (&str, &str),
     releases: &[u32],
 ) -> Result<(String, u32)> {
-    let mut values = yaml_edit::parse(file, text)?.to_json();
+    let mut values = crate::read_values(file, text)?;
     identify(tree, environment, None, &mut values);
     let oldest = releases.iter().copied().fold(FORMAT, u32::min);
     let refusal = match (of_values(&values), oldest) {

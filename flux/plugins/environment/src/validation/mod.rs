@@ -5,6 +5,9 @@ mod apps;
 mod checks;
 mod components;
 mod parse;
+mod spelling;
 
 pub(crate) use checks::{check_name, missing_keys, overlap};
 pub(crate) use parse::{check_value, parse, parse_values};
+pub use spelling::read_values;
+pub(crate) use spelling::respell_at;

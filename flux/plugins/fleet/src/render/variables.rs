@@ -148,7 +148,7 @@ impl ExternalValues {
     pub(crate) fn read(files: &[PathBuf], assignments: &[String]) -> Result<Self> {
         let mut external = ExternalValues::default();
         for file in files {
-            let text = std::fs::read_to_string(file).map_err(|source| Error::Read {
+            let text = user_files::read(file).map_err(|source| Error::Read {
                 path: file.clone(),
                 source,
             })?;

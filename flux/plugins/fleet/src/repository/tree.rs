@@ -262,7 +262,11 @@ impl Tree {
         // Parent folders first: later rules take precedence.
         files.sort_by_key(|path| parent_of(path).split('/').collect::<Vec<_>>());
         for path in files {
-            rules.add(&self.text(path)?, parent_of(path));
+            // To source-controller, a byte order mark is part of the first pattern.
+            rules.add(
+                &String::from_utf8_lossy(&self.bytes(path)?),
+                parent_of(path),
+            );
         }
         rules.add(ignore.unwrap_or_default(), "");
         Ok(Tree {
@@ -366,9 +370,10 @@ impl Tree {
         }
     }
 
-    /// Returns the content of a file, which must be UTF-8.
+    /// Returns the content of a file, as text.
     pub fn text(&self, path: &str) -> Result<String> {
-        String::from_utf8(self.bytes(path)?).map_err(|_| Error::Encoding(path.to_owned()))
+        user_files::decode(&self.bytes(path)?)
+            .map_err(|cause| Error::Encoding(path.to_owned(), cause))
     }
 }
 

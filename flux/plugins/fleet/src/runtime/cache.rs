@@ -90,10 +90,7 @@ impl Cache {
 pub(crate) fn write_atomically(path: &Path, content: &[u8]) -> std::io::Result<()> {
     let folder = path.parent().unwrap_or(path);
     create_private_folder(folder)?;
-    let file = tempfile::NamedTempFile::new_in(folder)?;
-    std::fs::write(file.path(), content)?;
-    file.persist(path)?;
-    Ok(())
+    user_files::replace(path, content, user_files::Content::Cached)
 }
 
 /// Creates a folder that only the user can read, since manifests may be confidential.

@@ -213,7 +213,7 @@ fn read_files(location: &Path, files: &mut Vec<File>) -> Result<()> {
         }
         return Ok(());
     }
-    let text = std::fs::read_to_string(location).map_err(failed)?;
+    let text = user_files::read(location).map_err(failed)?;
     if text.contains("CustomResourceDefinition") {
         let groups = groups(&text);
         files.push(File {

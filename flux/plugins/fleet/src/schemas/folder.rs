@@ -327,10 +327,7 @@ fn write(path: &Path, content: &[u8]) -> Result<()> {
     let write = || -> std::io::Result<()> {
         let folder = path.parent().unwrap_or(Path::new("."));
         fs::create_dir_all(folder)?;
-        let file = tempfile::NamedTempFile::new_in(folder)?;
-        fs::write(file.path(), content)?;
-        file.persist(path)?;
-        Ok(())
+        user_files::replace(path, content, user_files::Content::Cached)
     };
     write().map_err(|source| Error::Write {
         path: path.to_owned(),

@@ -13,12 +13,20 @@ pub enum EnvsubstError {
         near: String,
         reason: &'static str,
     },
-    #[error(
-        "variable `{0}` is not set. Set it in `postBuild.substitute` or in an object of \
-         `postBuild.substituteFrom`, or add a default value: `${{{0}:=value}}`."
-    )]
+    #[error("variable `{0}` is not set. {advice}", advice = missing_advice(.0))]
     Missing(String),
     /// A substring or trim splits a UTF-8 character.
     #[error("a substring or trim of variable `{0}` splits a multi-byte character")]
     Cut(String),
+}
+
+fn missing_advice(name: &str) -> String {
+    // No variable can have such a name, so it is a group of a regular expression, or an argument.
+    if name.starts_with(|first: char| first.is_ascii_digit()) {
+        return format!("To keep the text as it is, write `$${{{name}}}`.");
+    }
+    format!(
+        "Set it in `postBuild.substitute` or in an object of `postBuild.substituteFrom`, or add a \
+         default value: `${{{name}:=value}}`."
+    )
 }

@@ -95,6 +95,11 @@ pub(crate) fn check_installed(root: &Path, environment: &str) -> Result<()> {
     release.map_or(Ok(()), |release| other_folder(&release).map(drop))
 }
 
+/// Returns whether [`hand_over`] would start another plugin.
+pub(crate) fn is_other(release: Option<&Release>) -> Result<bool> {
+    release.map_or(Ok(false), |release| Ok(other_folder(release)?.is_some()))
+}
+
 /// Replaces this process with the plugin of a release, unless this is that plugin.
 pub(crate) fn hand_over(release: Option<Release>) -> Result<()> {
     // The command itself reports a file that is missing or invalid.

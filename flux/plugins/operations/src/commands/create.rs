@@ -86,6 +86,7 @@ pub(crate) async fn run(args: &CreateArgs) -> Result<Status> {
     let (repository, name) = args.environment()?;
     let Kind::App(args) = &args.kind;
     let root = repository.root()?;
+    let _lock = crate::deployment::lock_files(&root).await?;
     let (folder, app) = (root.clone(), args.app.clone());
     let (mut draft, manifests) = blocking(move || {
         let gone = || Error::new(format!("the file of {name} is gone"));

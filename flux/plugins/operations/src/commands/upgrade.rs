@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use clap::Args;
-use inferadb_environment::{Environment, Release};
+use inferadb_environment::{Environment, Release, WriteLock};
 use inferadb_terminal::Status;
 use inferadb_terminal::error::Result;
 use inferadb_terminal::output::{print_message, print_warning};
@@ -73,6 +73,7 @@ pub(crate) async fn run(args: &UpgradeArgs) -> Result<Status> {
 
 fn write_files(root: &Path, name: &str, to: &str, region: Option<&str>) -> Result<()> {
     let release = releases::find(to)?;
+    let _lock = WriteLock::take(root)?;
     let environment = Environment::open(root, name).inspect_err(|_| {
         // A later release can have written the file. If that release is not installed, the file's
         // error says more.
@@ -82,14 +83,14 @@ fn write_files(root: &Path, name: &str, to: &str, region: Option<&str>) -> Resul
     let region = region
         .map(|region| environment.region(region))
         .transpose()?;
-    write_changed(root, environment.with_release(&release, region)?)?;
-    // The other plugin runs this command again, and finds the key already set.
-    releases::hand_over(Release::of_environment(root, name)?)?;
-
-    let environment = Environment::open(root, name)?;
-    let steps = environment.upgrade_steps();
-    environment.write(root)?;
-    for step in steps {
+    let files = environment.with_release(&release, region)?;
+    let newest = environment.release_with(&files)?;
+    if releases::is_other(newest.as_ref())? {
+        write_changed(root, files.clone())?;
+        // The other plugin runs this command again, and finds the key already set.
+        releases::hand_over(newest)?;
+    }
+    for step in environment.upgrade(root, files.into())? {
         print_warning(&step);
     }
     Ok(())

@@ -2,6 +2,7 @@
 //! goes to standard error.
 
 pub mod duration;
+mod hidden_input;
 pub mod progress;
 pub mod prompt;
 pub mod secret;

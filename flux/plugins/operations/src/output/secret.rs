@@ -1,13 +1,17 @@
 //! Text that must not be shown.
 
+use std::fs::DirBuilder;
+use std::os::unix::fs::DirBuilderExt as _;
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
 
 use inferadb_terminal::error::Error;
 use rand::distr::{Alphanumeric, SampleString as _};
 use serde::{Deserialize, Deserializer};
-use tokio::io::AsyncWriteExt as _;
+use user_files::Content;
 use zeroize::Zeroizing;
+
+use crate::clients::process::blocking;
 
 static CONCEALED: Mutex<Vec<Secret>> = Mutex::new(Vec::new());
 
@@ -20,6 +24,24 @@ impl Secret {
     /// Returns random letters and digits.
     pub fn random(length: usize) -> Self {
         Alphanumeric.sample_string(&mut rand::rng(), length).into()
+    }
+
+    /// Returns the value that a user has passed, or `None` if it is empty. A single line loses its
+    /// line ending. Several lines are a file, and stay as they are: SSH needs a key's last line break.
+    pub(crate) fn from_input(text: &str) -> Result<Option<Self>, Error> {
+        if text.contains('\0') {
+            return Err(
+                Error::new("the value has a NUL byte, which no variable can hold")
+                    .next("Save text as UTF-8. Encode other data with `base64`."),
+            );
+        }
+        let is_file = text.trim_end_matches(['\r', '\n']).contains('\n');
+        let value = if is_file {
+            text
+        } else {
+            text.trim_suffix('\n').trim_suffix('\r')
+        };
+        Ok((!value.is_empty()).then(|| Self::from(value.to_owned()).conceal()))
     }
 
     /// Keeps the text out of the log, even if a server or a program quotes it.
@@ -39,19 +61,15 @@ impl Secret {
 
     /// Writes the text as the line of a new file that only the user can read.
     pub(crate) async fn write_new(&self, file: &Path) -> Result<(), Error> {
-        let write = async {
-            let mut folders = tokio::fs::DirBuilder::new();
-            let folders = folders.recursive(true).mode(0o700);
-            folders.create(file.parent().unwrap_or(file)).await?;
-            let mut options = tokio::fs::File::options();
-            let options = options.write(true).create_new(true).mode(0o600);
-            let mut output = options.open(file).await?;
-            output.write_all(self.expose().as_bytes()).await?;
-            output.write_all(b"\n").await?;
-            output.sync_all().await
-        };
-        let written = write.await;
-        written.map_err(|error| Error::file("write", file, error))
+        let line = Zeroizing::new([self.expose(), "\n"].concat());
+        let file = file.to_owned();
+        blocking(move || {
+            let folder = file.parent().unwrap_or(&file);
+            (DirBuilder::new().recursive(true).mode(0o700).create(folder))
+                .and_then(|()| user_files::create(&file, line.as_bytes(), Content::Secret))
+                .map_err(|error| Error::file("write", &file, error))
+        })
+        .await
     }
 }
 
@@ -73,4 +91,23 @@ pub(crate) fn concealed() -> Vec<Secret> {
         .lock()
         .unwrap_or_else(PoisonError::into_inner)
         .clone()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_single_line_loses_its_ending() {
+        for (input, value) in [
+            (" a \n", " a "),
+            ("a\r\n", "a"),
+            ("a\r", "a"),
+            ("a\r\nb\r\n", "a\r\nb\r\n"),
+        ] {
+            assert_eq!(Secret::from_input(input).unwrap().unwrap().expose(), value);
+        }
+        assert!(Secret::from_input("\r\n").unwrap().is_none());
+        assert!(Secret::from_input("a\0\n\0").is_err());
+    }
 }

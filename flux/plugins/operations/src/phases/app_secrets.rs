@@ -7,6 +7,7 @@ use inferadb_terminal::error::Result;
 use super::run::Run;
 use crate::clients::kubernetes::{Kubernetes, kinds};
 use crate::output::prompt;
+use crate::output::secret::Secret;
 use crate::secrets::rotation::app_secret;
 use crate::secrets::secret_store::{Properties, SecretStore, key_of_app};
 
@@ -41,7 +42,7 @@ impl AppSecrets {
             for name in entry.secrets.iter().filter(is_missing) {
                 let variable = variable_for(app, name);
                 let value = match value_of(&variable) {
-                    Some(value) => Some(value.into()),
+                    Some(value) => Some(value),
                     None => prompt::ask_secret(&format!("`{name}` of the app {app}")).await?,
                 };
                 match value {
@@ -100,6 +101,8 @@ pub(super) fn variable_for(key: &str, property: &str) -> String {
     name.replace('-', "_").to_uppercase()
 }
 
-pub(super) fn value_of(variable: &str) -> Option<String> {
-    std::env::var(variable).ok().filter(|it| !it.is_empty())
+pub(super) fn value_of(variable: &str) -> Option<Secret> {
+    // A variable cannot have a NUL byte, which is the only error.
+    let value = Secret::from_input(&std::env::var(variable).ok()?);
+    value.ok().flatten()
 }

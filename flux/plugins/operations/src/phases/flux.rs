@@ -36,7 +36,8 @@ pub(super) async fn age_key(run: &Run<'_>) -> Result<Option<Secret>> {
     let Some(path) = &run.options.age_key_file else {
         return Ok(None);
     };
-    let key = tokio::fs::read_to_string(path).await;
+    let key = tokio::fs::read(path).await.map(zeroize::Zeroizing::new);
+    let key = key.and_then(|bytes| Ok(user_files::decode(&bytes)?));
     Ok(Some(
         key.map_err(|error| Error::file("read", path, error).next("Correct `--age-key-file`."))?
             .into(),

@@ -293,7 +293,7 @@ async fn collect(run: &Run<'_>, entry: &Entry, asked: &[&str], need: Need) -> Re
         let variable = variable_for(entry.key, property);
         let can_skip = need == Need::Optional && index == 0;
         let value = match value_of(&variable) {
-            Some(value) => Some(value.into()),
+            Some(value) => Some(value),
             None if can_skip && run.options.yes => None,
             None => {
                 let hint = if can_skip { " (optional)" } else { "" };

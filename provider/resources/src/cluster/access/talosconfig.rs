@@ -37,8 +37,9 @@ pub(crate) async fn read_secrets(
             ),
         )
     };
-    let text = tokio::fs::read_to_string(&path)
+    let text = tokio::fs::read(&path)
         .await
+        .and_then(|bytes| Ok(user_files::decode(&Zeroizing::new(bytes))?))
         .map(Zeroizing::new)
         .map_err(|error| invalid(&error.to_string()))?;
     let identity = identity(&text)

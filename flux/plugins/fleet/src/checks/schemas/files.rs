@@ -162,7 +162,7 @@ fn resolve(location: &str, object: &Object, kind: &str) -> Option<String> {
 }
 
 fn read_schema(path: &Path) -> Result<Validator> {
-    let text = std::fs::read_to_string(path).map_err(|source| Error::Read {
+    let text = user_files::read(path).map_err(|source| Error::Read {
         path: path.to_owned(),
         source,
     })?;

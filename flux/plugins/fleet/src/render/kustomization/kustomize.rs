@@ -92,7 +92,7 @@ impl Kustomize {
                         &format!("{MANAGED_BY}(devel)\n"),
                     )
                 })
-                .map_err(|_| Error::Encoding(folder.to_owned())),
+                .map_err(|_| Error::Kustomize(format!("{folder}: not valid UTF-8"))),
             Err(Error::Process(ProcessError::Failed { message, .. })) => {
                 Err(Error::Kustomize(clean_up(&message, root)))
             }

@@ -13,6 +13,8 @@ mod folders;
 mod generated;
 mod google;
 mod homes;
+#[cfg(target_os = "linux")]
+mod interruptions;
 mod keys;
 mod mirrors;
 mod ordinary_apps;
@@ -23,3 +25,4 @@ mod regions;
 mod releases;
 mod signatures;
 pub(crate) mod user;
+mod users_files;

@@ -79,9 +79,11 @@ impl Terraform {
             result => result.map_err(|error| Error::file("read", &path, error))?,
         };
         if let Some(text) = lock_file::without_other_version(&text, &self.provider.version)? {
-            fs::write(&path, text)
-                .await
-                .map_err(|error| Error::file("write", &path, error))?;
+            blocking(move || {
+                user_files::replace(&path, text.as_bytes(), user_files::Content::Ordinary)
+                    .map_err(|error| Error::file("write", &path, error))
+            })
+            .await?;
         }
         Ok(())
     }

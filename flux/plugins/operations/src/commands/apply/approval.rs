@@ -13,7 +13,8 @@ pub(super) async fn read(file: &Path) -> Result<Preview> {
     let text = tokio::fs::read(file)
         .await
         .map_err(|error| invalid(error.to_string()))?;
-    serde_json::from_slice(&text).map_err(|error| invalid(error.to_string()))
+    let text = user_files::decode(&text).map_err(|error| invalid(error.to_string()))?;
+    serde_json::from_str(&text).map_err(|error| invalid(error.to_string()))
 }
 
 /// Fails if the plan does anything that the approved one has not shown. It may do less, so that an

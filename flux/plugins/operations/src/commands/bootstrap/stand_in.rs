@@ -41,6 +41,7 @@ pub(super) async fn offer(run: &Run<'_>) -> Result<bool> {
         return Ok(false);
     }
     let root = deployment.fleet.root.clone();
+    let _lock = crate::deployment::lock_files(&root).await?;
     blocking(move || {
         let mut draft = Draft::open(&root, &name)?.ok_or_else(|| {
             Error::new(format!("the file of {name} is gone")).next("Restore it, and try again.")

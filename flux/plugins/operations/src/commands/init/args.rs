@@ -3,7 +3,6 @@
 use clap::{Args, ValueEnum};
 use inferadb_environment::settings::PrivateNetwork;
 use inferadb_environment::{Component, Draft, Home, NewRegion, Profile, SERVICES, Size};
-use inferadb_go_compat::yaml;
 use inferadb_terminal::PAGES;
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::print_note;
@@ -211,12 +210,11 @@ impl InitArgs {
             let (key, value) = text
                 .split_once('=')
                 .filter(|(_, value)| !value.trim().is_empty())
-                .and_then(|(key, value)| Some((key, yaml::parse_one(value).ok()?)))
                 .ok_or_else(|| {
                     Error::new("`--set` needs a key and a value in YAML")
                         .next("Use a form such as `--set replicas.engine.max=4`.")
                 })?;
-            draft.set(key, value.to_json())?;
+            draft.set_from_text(key, value)?;
         }
         Ok(())
     }

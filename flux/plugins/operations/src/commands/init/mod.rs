@@ -25,6 +25,7 @@ use report::Outcome;
 
 pub(crate) async fn run(args: &InitArgs) -> Result<Status> {
     let root = args.repository.root()?;
+    let lock = crate::deployment::lock_files(&root).await?;
     let previous = open(&root, args).await?;
     let mut draft = previous.clone();
     args.choose_components(&mut draft)?;
@@ -54,6 +55,7 @@ pub(crate) async fn run(args: &InitArgs) -> Result<Status> {
     let ci = draft.get("ci").clone();
     let folder = root.clone();
     let mut changed = blocking(move || Ok(draft.save(&folder)?)).await?;
+    drop(lock);
     let removals = preview::removals(&environment);
     for warning in environment.pending_warnings().into_iter().chain(removals) {
         print_warning(&warning);

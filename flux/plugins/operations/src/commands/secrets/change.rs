@@ -58,9 +58,9 @@ pub(super) async fn new_values(entry: &Entry, file: Option<&Path>) -> Result<Opt
     let path = file.to_owned();
     let read = move || {
         if path == Path::new("-") {
-            std::io::read_to_string(std::io::stdin())
+            user_files::read_from(std::io::stdin())
         } else {
-            std::fs::read_to_string(path)
+            user_files::read(&path)
         }
     };
     let text = tokio::task::spawn_blocking(read)

@@ -91,7 +91,7 @@ fn read_export() -> Result<Export> {
     if input.is_terminal() {
         return Err(not_an_export());
     }
-    let text = std::io::read_to_string(input).map_err(|_| not_an_export())?;
+    let text = user_files::read_from(input).map_err(|_| not_an_export())?;
     Export::parse(&Secret::from(text))
 }
 

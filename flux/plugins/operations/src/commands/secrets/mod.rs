@@ -1,6 +1,7 @@
 //! `flux inferadb secrets`.
 
 mod change;
+mod env_file;
 mod export;
 mod import;
 mod list;

@@ -5,8 +5,10 @@ use std::path::Path;
 
 use inferadb_terminal::error::{Error, Result};
 use time::OffsetDateTime;
+use user_files::Content;
 
 use crate::clients::inventory::Cluster;
+use crate::clients::process::blocking;
 use crate::output::duration::format_time;
 
 pub(crate) fn path(environment: &str) -> String {
@@ -19,15 +21,12 @@ pub(crate) async fn write(root: &Path, environment: &str) -> Result<()> {
         "`flux inferadb secrets export` last ran at {}.\n",
         format_time(OffsetDateTime::now_utc())
     );
-    let write = async {
-        tokio::fs::create_dir_all(root.join("environments")).await?;
-        // A link in the repository must not lead the write to another file.
-        let _ = tokio::fs::remove_file(&file).await;
-        tokio::fs::write(&file, text).await
-    };
-    write
-        .await
-        .map_err(|error| Error::file("write", &file, error))
+    blocking(move || {
+        (file.parent().map_or(Ok(()), std::fs::create_dir_all))
+            .and_then(|()| user_files::replace(&file, text.as_bytes(), Content::Ordinary))
+            .map_err(|error| Error::file("write", &file, error))
+    })
+    .await
 }
 
 /// Returns the next step, if a cluster has backups whose master key was never exported.

@@ -64,16 +64,17 @@ impl Files {
     }
 
     fn fill(mut self, tree: &Path) -> Result<Self> {
-        let read = |path: &str| match fs::read_to_string(locate(tree, path)?) {
+        let read = |path: &str| match user_files::read(&locate(tree, path)?) {
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
             text => text
                 .map(Some)
                 .map_err(|error| Error::file("read", Path::new(path), error)),
         };
         self.cluster_key = read(&self.paths.cluster_key())?.map(Encrypted);
-        if let Some(text) = read(&format!("environments/{}.yaml", self.environment))? {
+        let path = format!("environments/{}.yaml", self.environment);
+        if let Some(text) = read(&path)? {
             // Reading needs no people, so a typo in that file only stops writes.
-            let file: Json = serde_saphyr::from_str(&text).unwrap_or_default();
+            let file: Json = inferadb_environment::read_values(&path, &text).unwrap_or_default();
             self.people = BTreeSet::deserialize(&file["secret_recipients"]).unwrap_or_default();
             let apps = file["apps"].as_object().into_iter().flatten();
             self.apps = apps.map(|(name, _)| name.clone()).collect();
