@@ -15,9 +15,9 @@ use crate::deployed::read_applied;
 use crate::environment::{Environment, file_of};
 use crate::error::{EnvironmentError, Result};
 use crate::generated_file::source_of;
+use crate::migration;
 use crate::settings::{PinnedRelease, Release};
 use crate::validation::check_value;
-use crate::{migration, yaml_edit};
 
 /// The folders that say which release an environment has. Each command reads them before it starts.
 const FOLDERS: [&str; 2] = ["environments", "flux/clusters"];
@@ -92,7 +92,7 @@ impl Release {
         if !tree.has_file(&file) {
             return Ok(None);
         }
-        let values = yaml_edit::parse(&file, &tree.text(&file)?)?.to_json();
+        let values = crate::read_values(&file, &tree.text(&file)?)?;
         let regions = values["regions"]
             .as_object()
             .into_iter()
