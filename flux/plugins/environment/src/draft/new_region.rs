@@ -151,6 +151,10 @@ impl Draft {
         } else if profile.is_full() && !self.home().rewrites_dns() {
             values["failover"] = json!(if others == 0 { "PRIMARY" } else { "SECONDARY" });
         }
+        // The other clouds encrypt all disks themselves. No running cluster can get it later.
+        if profile == Profile::Production && cloud == ProviderType::DigitalOcean {
+            values["disk_encryption"] = json!(true);
+        }
         let mut nodes = self.nodes_on(cloud, &template);
         machine_types::fit(&mut nodes, cloud, region);
         for key in ["single_nat_gateway", "control_plane", "worker_pools"] {
