@@ -29,19 +29,19 @@ pub struct NewApp {
     /// Image with a tag or a digest, such as `ghcr.io/stefanprodan/podinfo:6.9.0`
     #[arg(long)]
     pub image: String,
-    /// Port on which the image serves HTTP
-    #[arg(long, value_parser = clap::value_parser!(u16).range(1..))]
-    pub port: u16,
+    /// Port on which the image serves HTTP. Without it and `--host`, the app is a worker
+    #[arg(long, requires = "hosts", value_parser = clap::value_parser!(u16).range(1..))]
+    pub port: Option<u16>,
     /// Host name in any domain of yours, or below `localhost` on Docker; can be repeated
     #[arg(
         long = "host",
         value_name = "HOST",
         value_delimiter = ',',
-        required = true
+        requires = "port"
     )]
     pub hosts: Vec<String>,
     /// Path that answers with 2xx while the app works, or `none`
-    #[arg(long, value_name = "PATH", default_value = "/")]
+    #[arg(long, value_name = "PATH", default_value = "/", requires = "port")]
     pub health: String,
     /// ID of the user that runs the image, which gives the app the Pod Security level `restricted`
     /// [default: the image's own user, who can be root, and the level `baseline`]
@@ -57,7 +57,7 @@ pub struct NewApp {
     #[arg(long, value_name = "PATH")]
     pub volume: Option<String>,
     /// Release each version as a canary. Requires the component `canaries`
-    #[arg(long, conflicts_with = "volume")]
+    #[arg(long, conflicts_with = "volume", requires = "port")]
     pub canary: bool,
     /// Region that runs it [default: the active region]
     #[arg(long, conflicts_with = "database")]
@@ -102,11 +102,13 @@ impl Draft {
                 include_str!("app/network-policy.yaml.tmpl"),
             ),
         ];
-        files.push(if new.canary {
-            ("canary.yaml", include_str!("app/canary.yaml.tmpl"))
-        } else {
-            ("route.yaml", include_str!("app/route.yaml.tmpl"))
-        });
+        files.extend(new.port.map(|_| {
+            if new.canary {
+                ("canary.yaml", include_str!("app/canary.yaml.tmpl"))
+            } else {
+                ("route.yaml", include_str!("app/route.yaml.tmpl"))
+            }
+        }));
         files.extend(
             new.postgres
                 .then_some(("postgres.yaml", include_str!("app/postgres.yaml.tmpl"))),
@@ -137,7 +139,10 @@ impl Draft {
 
     /// Returns the app's entry in the environment's file.
     fn entry_of(&self, new: &NewApp, other_publisher: Option<&String>) -> Result<Json> {
-        let mut entry = json!({ "hosts": new.hosts, "health": new.health });
+        let mut entry = match new.port {
+            Some(_) => json!({ "hosts": new.hosts, "health": new.health }),
+            None => json!({ "health": NO_HEALTH_CHECK }),
+        };
         if new.database {
             entry["database"] = json!(true);
         } else if let Some(region) = &new.region {
@@ -176,11 +181,16 @@ impl Draft {
                 ("cloud", profile.is_on_cloud()),
                 ("database", new.database),
                 ("full", profile.is_full()),
-                ("health", new.health != NO_HEALTH_CHECK),
+                (
+                    "health",
+                    new.port.is_some() && new.health != NO_HEALTH_CHECK,
+                ),
                 ("mounts", has_volume || new.database),
                 ("postgres", new.postgres),
                 ("private", is_private),
                 ("scaled", !has_volume && !new.canary),
+                ("serves", new.port.is_some()),
+                ("tcp", new.port.is_some() && new.health == NO_HEALTH_CHECK),
                 ("user", new.user.is_some()),
                 ("volume", has_volume),
             ],
@@ -188,7 +198,7 @@ impl Draft {
                 ("@NAME@", new.name.clone()),
                 ("@VARIABLE@", new.name.replace('-', "_").to_uppercase()),
                 ("@IMAGE@", image),
-                ("@PORT@", new.port.to_string()),
+                ("@PORT@", new.port.unwrap_or_default().to_string()),
                 ("@HOST@", host.unwrap_or_default()),
                 ("@HEALTH@", new.health.clone()),
                 ("@USER@", new.user.unwrap_or(VOLUME_GROUP).to_string()),
