@@ -23,6 +23,8 @@ pub(crate) use instance::FluxInstance;
 pub struct UnbuiltCluster {
     /// Unique in the repository.
     pub name: String,
+    /// The environment that its `cluster.yaml` names.
+    environment: Option<String>,
     /// The cluster's folder. Usually the one that Flux syncs.
     pub folder: String,
     /// Where the sync is defined.
@@ -101,6 +103,7 @@ impl UnbuiltCluster {
         };
         UnbuiltCluster {
             name: String::new(),
+            environment: None,
             folder,
             location: Location { file, line: 1 },
             artifact_folder: String::new(),
@@ -166,10 +169,11 @@ impl UnbuiltCluster {
         }
     }
 
-    /// Whether an argument selects this cluster: by its name, by its folder, or by a folder that
-    /// contains it.
+    /// Whether an argument selects this cluster: by its name, its environment, its folder, or a
+    /// folder that contains it.
     pub(crate) fn is_selected_by(&self, selector: &str) -> bool {
         selector.trim_end_matches('/') == self.name
+            || self.environment.as_deref() == Some(selector)
             || is_within(&self.folder, &join_secure(selector))
     }
 }
@@ -196,6 +200,14 @@ pub fn find(tree: &Tree, chosen: &[String]) -> Vec<UnbuiltCluster> {
     clusters.sort_by(|one, other| one.folder.split('/').cmp(other.folder.split('/')));
     clusters.dedup_by(|one, other| one.folder == other.folder);
     names::assign(&mut clusters);
+    for cluster in &mut clusters {
+        let file = tree.text(&format!("{}/cluster.yaml", cluster.folder));
+        let values = file
+            .ok()
+            .and_then(|text| inferadb_go_compat::yaml::parse_one(&text).ok());
+        cluster.environment =
+            values.and_then(|values| Some(values.to_json()["environment"].as_str()?.to_owned()));
+    }
     clusters
 }
 

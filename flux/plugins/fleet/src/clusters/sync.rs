@@ -206,6 +206,7 @@ impl LocatedSync {
     fn cluster(&self, folder: &str, artifact_folder: &str) -> UnbuiltCluster {
         UnbuiltCluster {
             name: String::new(),
+            environment: None,
             folder: folder.to_owned(),
             location: Location {
                 file: self.file.clone(),
