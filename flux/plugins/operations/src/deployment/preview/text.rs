@@ -1,5 +1,6 @@
 //! Shows a report in a terminal or a pull request.
 
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use inferadb_environment::KeyChange;
@@ -7,7 +8,7 @@ use inferadb_environment::settings::Change;
 use inferadb_terminal::error::Result;
 use inferadb_terminal::output::escape_lines;
 
-use super::report::{Cost, Format, NodeChange, Preview, distinct};
+use super::report::{Cost, Format, NodeChange, ObjectChanges, Preview, distinct};
 use super::resources::RootChanges;
 use crate::clients::terraform::Rollout;
 use crate::output::to_json;
@@ -33,6 +34,16 @@ fn text(preview: &Preview) -> String {
         );
     }
     text.extend(cost(preview).map(|cost| format!("\n{cost}\n")));
+    // `apply` asks its question right below, and the objects above can take many screens.
+    let objects = preview.flux.iter().flat_map(ObjectChanges::objects_at_risk);
+    let at_risk = Vec::from_iter(objects.collect::<BTreeSet<_>>());
+    if !at_risk.is_empty() {
+        let _ = writeln!(
+            text,
+            "\n! This plan may lose the data of {}.",
+            at_risk.join(", ")
+        );
+    }
     text
 }
 
