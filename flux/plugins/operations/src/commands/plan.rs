@@ -84,6 +84,13 @@ pub(super) struct ReportArgs {
     exit_code: bool,
 }
 
+impl ReportArgs {
+    /// Whether a program or a pull request reads the report.
+    pub(super) fn needs_plan(&self) -> bool {
+        self.exit_code || self.comment || self.out.is_some() || self.output != Format::Text
+    }
+}
+
 pub(crate) async fn run(args: &PlanArgs) -> Result<Status> {
     let result = Box::pin(plan(args)).await;
     // The report of an earlier commit no longer holds.
