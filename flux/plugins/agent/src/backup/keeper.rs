@@ -21,6 +21,10 @@ use crate::database::{Database, bytes_of, system_key};
 const PAUSE: Duration = Duration::from_secs(10);
 const MAX_CREATION: Duration = Duration::from_mins(30);
 const TIMEOUT: Duration = Duration::from_mins(1);
+/// The key with the time at which an agent has begun to start a backup, in seconds since 1970.
+const TURN: &str = "backup-start";
+/// Longer than `fdbbackup status` and `fdbbackup start` can take together.
+const MAX_TURN: Duration = Duration::from_mins(2);
 const MAX_DRIFT_MILLISECONDS: u64 = 1000;
 const MAX_POINT_DISTANCE_MILLISECONDS: i64 = 6 * 60 * 60 * 1000;
 
@@ -126,7 +130,12 @@ impl<'a> Keeper<'a> {
                 name.context("the running backup is not in a bucket")?
             }
             _ if is_locked || has_operation => return Ok(()),
-            BackupStatus::Stopped | BackupStatus::Completed { .. } => self.start().await?,
+            BackupStatus::Stopped | BackupStatus::Completed { .. } => {
+                let Some(name) = self.start_in_turn().await? else {
+                    return Ok(());
+                };
+                name
+            }
         };
         self.note(name, Point { time, version }).await
     }
@@ -136,6 +145,47 @@ impl<'a> Keeper<'a> {
         let replication = parse_replication(&status);
         let replication = replication.context("cannot read the output of `fdbdr status`")?;
         Ok(replication.is_running())
+    }
+
+    /// Returns the name of the new backup, or `None` if another agent starts it.
+    ///
+    /// FoundationDB writes a backup's name into the bucket before it commits the start. If two
+    /// agents start at once, the loser therefore leaves an empty backup, which can have the newer
+    /// name and hide the real backup from the daily check.
+    async fn start_in_turn(&self) -> Result<Option<String>> {
+        if !self.take_turn().await? {
+            return Ok(None);
+        }
+        let start = async {
+            // The other agent can have had a whole turn since this one read the status.
+            match self.database.backup_status().await? {
+                BackupStatus::Running { .. } => Ok(None),
+                _ => self.start().await.map(Some),
+            }
+        };
+        let started = start.await;
+        let end_turn = self.database.transact(Access::Admin, async |transaction| {
+            transaction.clear(&system_key(TURN));
+            transaction.commit().await
+        });
+        // A turn that cannot be ended expires.
+        drop(end_turn.await);
+        started
+    }
+
+    async fn take_turn(&self) -> Result<bool> {
+        let now = self.database.context.host.now().as_secs();
+        self.database
+            .transact(Access::Admin, async |transaction| {
+                let stored = transaction.get(&system_key(TURN)).await?;
+                let since = stored.and_then(|bytes| String::from_utf8(bytes).ok()?.parse().ok());
+                if since.is_some_and(|since| now.abs_diff(since) < MAX_TURN.as_secs()) {
+                    return Ok(false);
+                }
+                transaction.set(&system_key(TURN), now.to_string().as_bytes());
+                transaction.commit().await.map(|_| true)
+            })
+            .await
     }
 
     /// Returns the name of the new backup.

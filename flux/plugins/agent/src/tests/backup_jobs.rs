@@ -101,10 +101,42 @@ async fn only_a_database_that_serves_starts_a_backup() {
 
     // A restore begins while the backup starts.
     answer(pod, ABORTED, NO_DR);
-    let mut later = ["", "operation=eyJ9"].into_iter();
+    let mut later = ["", "", "operation=eyJ9", ""].into_iter();
     pod.store("nyc1").before_transaction = Some(Box::new(move |it| it.add(later.next().unwrap())));
     keeper.round().await.unwrap();
     assert_eq!(changes(pod)[1..], ["abort"]);
+}
+
+#[tokio::test]
+async fn two_agents_start_one_backup() {
+    let (BackupPod { pod, .. }, _) = &keeper_pod();
+    let mut keeper = Keeper::new(pod.database("nyc1")).unwrap();
+    let now = pod.context.host.now().as_secs();
+
+    // The other agent takes its turn between this agent's read and its commit.
+    answer(pod, ABORTED, NO_DR);
+    let mut turns = [String::new(), format!("backup-start={}", now - 1)].into_iter();
+    pod.store("nyc1").before_transaction = Some(Box::new(move |store| {
+        store.meanwhile = turns.next().unwrap_or_default();
+    }));
+    keeper.round().await.unwrap();
+    assert_eq!(changes(pod), [""; 0]);
+
+    // The other agent has ended its turn since this agent read the status.
+    pod.store("nyc1").add("backup-start=");
+    let statuses = Mutex::new([ABORTED, RUNNING].into_iter());
+    pod.machine
+        .play(move |_| Program::Prints(statuses.lock().unwrap().next().unwrap().to_owned()));
+    keeper.round().await.unwrap();
+    assert_eq!(changes(pod), [""; 0]);
+
+    // The other agent has died in its turn.
+    answer(pod, ABORTED, NO_DR);
+    pod.store("nyc1")
+        .add(&format!("backup-start={}", now - 120));
+    keeper.round().await.unwrap();
+    assert_eq!(changes(pod).len(), 1);
+    assert_eq!(pod.store("nyc1").get("backup-start"), None);
 }
 
 #[tokio::test]
