@@ -6,6 +6,7 @@
 //! `docs/operate/fencing.md`, which defines the terms, and then read `rules`. [`pods`] has what a region
 //! decides without a command. The model checker in `model` checks both.
 
+mod capacity;
 mod database;
 mod loss;
 mod observation;
@@ -18,6 +19,7 @@ mod rules;
 mod run;
 mod stamp;
 
+pub use capacity::{MAX_PERCENT_AFTER_SHRINK, NoRoom, Volume, capacity, check_shrink};
 pub use database::{Database, Lease, Operation, Replication, RestoreState, Stage, Version};
 pub use loss::{Doubt, Limit, Loss};
 pub use observation::{Link, Observation, Observed, Region, Role};

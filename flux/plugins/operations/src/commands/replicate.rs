@@ -90,6 +90,12 @@ pub(crate) async fn run(args: &ReplicateArgs) -> Result<Status> {
             .names(&Bucket::of(&standby.cluster, &standby.cluster)?)
             .await?;
     }
+    let mut stakes = proposal.plan.stakes.iter();
+    if stakes.any(|stake| matches!(stake, Stake::Deletes(..)))
+        && let Some(size) = active.database().storage().await?.size()
+    {
+        standby.check_room(active.name(), size).await?;
+    }
     proposal.text.title = format!("Make {} a standby of {}.", standby.name(), active.name());
     if !session.ask(&args.common, &proposal, Limit::ZERO).await? {
         return Ok(Status::Success);

@@ -1,5 +1,6 @@
 //! Which bucket has the backups of a region.
 
+use inferadb_terminal::PAGES;
 use inferadb_terminal::error::{Error, Result};
 
 use crate::clients::inventory::{Cluster, Fleet};
@@ -75,9 +76,10 @@ fn writes_to(cluster: &Cluster, bucket: &str) -> bool {
 
 fn no_backups(cluster: &Cluster) -> Error {
     if !cluster.has_database() {
-        return Error::new(format!("{} does not run FoundationDB", cluster.name)).next(
-            "`flux inferadb status` shows the backups of PostgreSQL. Nothing backs up other volumes.",
-        );
+        return Error::new(format!("{} does not run FoundationDB", cluster.name)).next(format!(
+            "`flux inferadb status` shows the backups of PostgreSQL. To take or restore one, follow \
+             {PAGES}/docs/runbooks/postgres.md."
+        ));
     }
     Error::new(format!("{} has no backups", cluster.name))
         .next("Only staging and production back up their database.")

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use inferadb_recovery::{Volume, capacity};
 use serde::Deserialize;
 
 /// The object `cluster` of `status json`. FoundationDB leaves out what it cannot find out in time.
@@ -26,6 +27,7 @@ struct Process {
 struct Role {
     role: String,
     kvstore_total_bytes: Option<u64>,
+    kvstore_available_bytes: Option<u64>,
 }
 
 #[derive(Deserialize)]
@@ -39,9 +41,7 @@ impl Storage {
         self.data.as_ref()?.total_kv_size_bytes
     }
 
-    /// Returns the size of the keys and values that fit. Three copies need five times their size
-    /// ("Storage space requirements" in FoundationDB's `administration.rst`), and writes stop when
-    /// a disk is 95% full.
+    /// Returns the size of the keys and values that fit.
     pub(crate) fn capacity(&self) -> Option<u64> {
         let copies = match self.configuration.redundancy_mode.as_str() {
             "single" => 1,
@@ -49,11 +49,23 @@ impl Storage {
             "triple" | "three_data_hall" => 3,
             _ => return None,
         };
+        let sizes = self.servers().filter_map(|role| role.kvstore_total_bytes);
+        Some(capacity(sizes, copies))
+    }
+
+    /// Returns the volumes of the storage servers that report theirs.
+    pub(crate) fn volumes(&self) -> Vec<Volume> {
+        let volume = |role: &Role| {
+            Some(Volume {
+                total: role.kvstore_total_bytes?,
+                available: role.kvstore_available_bytes?,
+            })
+        };
+        self.servers().filter_map(volume).collect()
+    }
+
+    fn servers(&self) -> impl Iterator<Item = &Role> {
         let roles = self.processes.values().flat_map(|process| &process.roles);
-        let disks = roles
-            .filter(|it| it.role == "storage")
-            .filter_map(|it| it.kvstore_total_bytes);
-        let usable = disks.fold(0, u64::saturating_add) / 100 * 95;
-        Some(usable / 5 * 3 / copies)
+        roles.filter(|role| role.role == "storage")
     }
 }

@@ -16,6 +16,11 @@ impl Verification {
         self.0.obstacle.is_some()
     }
 
+    /// Returns the size of the snapshot and the logs together. The restored data is no larger.
+    pub(crate) fn bytes(&self) -> u64 {
+        self.0.bytes
+    }
+
     /// Returns why FoundationDB cannot restore from the files where they are.
     pub(crate) fn obstacle(&self) -> Option<&str> {
         self.0.obstacle.as_deref()

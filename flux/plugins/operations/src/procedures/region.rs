@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::time::Duration;
 
 use inferadb_terminal::PAGES;
-use inferadb_terminal::error::Result;
+use inferadb_terminal::error::{Error, Result};
 use tokio::time::Instant;
 
 use super::wait::{Progress, while_progressing};
@@ -47,6 +47,25 @@ impl Region {
 
     pub(crate) fn database(&self) -> Database<'_> {
         Database::of(&self.api)
+    }
+
+    /// Returns how many bytes of keys and values fit. Fails if the data of `source` cannot, because
+    /// the copy would stall after the region's own data is deleted.
+    pub(crate) async fn check_room(&self, source: &str, size: u64) -> Result<u64> {
+        let problem = match self.database().storage().await?.capacity() {
+            Some(capacity) if size < capacity => return Ok(capacity),
+            Some(capacity) => format!(
+                "{source} has {}, but the storage servers of {} have room for {}",
+                bytes(size),
+                self.name(),
+                bytes(capacity)
+            ),
+            None => "cannot tell how much fits, because the redundancy mode is unknown".to_owned(),
+        };
+        Err(Error::new(problem).next(format!(
+            "Nothing was changed. Follow {PAGES}/docs/runbooks/fdb-cluster-recovery.md to bring the \
+             storage servers back or enlarge them."
+        )))
     }
 
     /// Whether it can have a database. One that is down, or whose objects somebody has deleted,

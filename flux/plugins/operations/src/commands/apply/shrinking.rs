@@ -7,13 +7,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use inferadb_environment::{Environment, KeyChange};
+use inferadb_environment::{Environment, KeyChange, Stage};
+use inferadb_recovery::{MAX_PERCENT_AFTER_SHRINK, NoRoom, check_shrink};
 use inferadb_terminal::error::{Error, Result};
 
 use super::rollout;
 use crate::clients::inventory::Cluster;
 use crate::clients::kubernetes::{Kubernetes, Object};
 use crate::clients::terraform::{Plan, PoolChange};
+use crate::database::Database;
 use crate::database::containers::{NAMESPACE, SERVER_LABEL};
 use crate::output::progress::{Poll, Step, wait_until};
 
@@ -113,6 +115,43 @@ impl LeavingNodes {
         let (name, _) = nodes.find(|(_, own)| own.as_deref() == Some(address))?;
         Some(name)
     }
+}
+
+/// Fails unless the data of a database that is about to shrink fits on the nodes that remain.
+pub(super) async fn check_room(environment: &Environment, cluster: &Cluster) -> Result<()> {
+    let region = &cluster.region;
+    let preparation = inferadb_environment::Step::Change(region.clone(), Stage::Prepare);
+    let mut changes = environment.changes(region).into_iter();
+    let change = changes.find(KeyChange::shrinks_database);
+    // After the preparation, the data is already on its way.
+    let Some(change) = change.filter(|_| environment.steps(Some(region)).contains(&preparation))
+    else {
+        return Ok(());
+    };
+    let [before, after] = [&change.before, &change.after].map(|count| {
+        let count = count.as_u64().and_then(|count| count.try_into().ok());
+        count.unwrap_or_default()
+    });
+    let name = &cluster.name;
+    let unknown = format!("cannot tell whether the data of {name} fits on {after} nodes");
+    let read = async {
+        Database::of(&Kubernetes::connect(cluster).await?)
+            .storage()
+            .await
+    };
+    let storage = read.await.map_err(|error| error.context(&unknown))?;
+    check_shrink(&storage.volumes(), before, after).map_err(|refusal| match refusal {
+        NoRoom::Unknown => Error::new(format!("{unknown}: too few storage servers answer"))
+            .next("Nothing was changed. Repair the database first."),
+        NoRoom::Needs { percent } => Error::new(format!(
+            "the data of {name} would fill {percent}% of the volumes on {after} nodes, and the \
+             limit is {MAX_PERCENT_AFTER_SHRINK}%"
+        ))
+        .next(
+            "Nothing was changed. Undo the smaller `count`. To shrink later, first raise \
+             `database.volume_size`, and apply that alone.",
+        ),
+    })
 }
 
 async fn servers(api: &Kubernetes) -> Result<Vec<Object>> {

@@ -213,6 +213,7 @@ fn selection<'a>(
     Ok(Selection {
         bucket,
         ignores_master_key: args.ignore_master_key,
+        is_unattended: args.common.yes,
         backup: args.backup.as_deref(),
         time,
         options: options.join(" "),

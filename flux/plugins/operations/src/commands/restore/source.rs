@@ -1,7 +1,6 @@
 //! Finds the backup that a restore reads, and checks it before anything is deleted.
 
 use inferadb_recovery::{Action, Name, Replication};
-use inferadb_terminal::PAGES;
 use inferadb_terminal::error::{Error, Result};
 
 use crate::database::{Bucket, RestorePoint, State, Timestamp};
@@ -16,6 +15,8 @@ pub(super) struct Selection<'a> {
     /// `None` for the latest point.
     pub(super) time: Option<Timestamp>,
     pub(super) ignores_master_key: bool,
+    /// Whether the plan is approved before a person has read it.
+    pub(super) is_unattended: bool,
     /// The options as the user has written them.
     pub(super) options: String,
 }
@@ -39,11 +40,12 @@ impl Selection<'_> {
         let state = proposal.state(name)?;
         let stored = state.details.as_ref().and_then(|it| it.restore.clone());
         // A resumed restore keeps its stored point, because `latest` could mean another one by now.
+        let mut room = None;
         let (point, size) = if let Some(point) = stored.filter(|_| !is_new) {
             (point, String::new())
         } else {
             let (point, size) = self.find(region, state).await?;
-            check_capacity(region, size).await?;
+            room = Some(region.check_room("the backup", size).await?);
             (point, format!(" ({})", bytes(size)))
         };
         let time = point
@@ -77,6 +79,23 @@ impl Selection<'_> {
         }
         let text = &mut proposal.text;
         text.title = format!("Restore {subject}.\n{}", verification.summary());
+        // Logs can add data, but also overwrite or clear it, so their size is only an upper bound.
+        if let Some(room) = room.filter(|room| verification.bytes() >= *room) {
+            let doubt = format!(
+                "with its logs, the backup has up to {}, but the storage servers have room for {}",
+                bytes(verification.bytes()),
+                bytes(room)
+            );
+            if self.is_unattended {
+                return Err(Error::new(doubt).next(
+                    "Nothing was changed. Enlarge the volumes. If the logs mostly overwrite data, \
+                     run the command without `--yes`.",
+                ));
+            }
+            text.warnings.push(format!(
+                "The data may not fit: {doubt}. The restore would then stall after the deletion."
+            ));
+        }
         if needs_recovery {
             text.steps
                 .insert(0, "Copy the original files into a new backup".to_owned());
@@ -141,21 +160,4 @@ impl Selection<'_> {
         };
         Ok((point, source.bytes))
     }
-}
-
-/// Fails if the data cannot fit. The restore would stall after the deletion.
-async fn check_capacity(region: &Region, size: u64) -> Result<()> {
-    let problem = match region.database().storage().await?.capacity() {
-        Some(capacity) if size < capacity => return Ok(()),
-        Some(capacity) => format!(
-            "the backup has {}, but the storage servers have room for {}",
-            bytes(size),
-            bytes(capacity)
-        ),
-        None => "cannot tell how much fits, because the redundancy mode is unknown".to_owned(),
-    };
-    Err(Error::new(problem).next(format!(
-        "Nothing was changed. Follow {PAGES}/docs/runbooks/fdb-cluster-recovery.md to bring the \
-         storage servers back or enlarge them."
-    )))
 }

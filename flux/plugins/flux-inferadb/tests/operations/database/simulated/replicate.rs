@@ -175,3 +175,13 @@ fn other_standbys_stay_intact_and_are_copied_one_at_a_time() {
     world.run(&last).exits(0);
     assert_eq!(world.writes(LON1), [0, 1, 2]);
 }
+
+#[test]
+fn a_region_keeps_its_data_if_the_copy_cannot_fit() {
+    let world = World::promoted();
+    world.databases().other_bytes = 180 << 30;
+    world
+        .run_without_changes("replicate production nyc1 --yes")
+        .exits(2)
+        .says("the storage servers of prod-nyc1 have room for 109 GiB");
+}

@@ -61,6 +61,14 @@ fn checks_before_it_deletes() {
         .exits(2)
         .says("room for 109 GiB");
     world.databases().backup_bytes = 100 << 30;
+    world.databases().log_bytes = 20 << 30;
+    let doubt = "with its logs, the backup has up to 120 GiB";
+    world.run_without_changes(&restore()).exits(2).says(doubt);
+    world
+        .run(&format!("{RESTORE} --dry-run"))
+        .exits(0)
+        .says(doubt);
+    world.databases().log_bytes = 0;
     world.databases().has_other_master_key = true;
     world
         .run_without_changes(&restore())

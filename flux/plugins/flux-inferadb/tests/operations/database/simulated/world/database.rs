@@ -162,6 +162,10 @@ pub(crate) struct Databases {
     /// The backups of all buckets, by name.
     pub(crate) backups: BTreeMap<String, Data>,
     pub(crate) backup_bytes: u64,
+    /// The size of each backup's logs.
+    pub(crate) log_bytes: u64,
+    /// How much larger each database is than its writes.
+    pub(crate) other_bytes: usize,
     pub(crate) restore_blocks: u32,
     pub(crate) has_hidden_files: bool,
     pub(crate) has_other_master_key: bool,

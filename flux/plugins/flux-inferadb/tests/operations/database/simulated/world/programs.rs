@@ -247,7 +247,7 @@ impl Databases {
             "processes": processes,
             "recovery_state": { "name": "fully_recovered" },
             "configuration": { "redundancy_mode": "three_data_hall" },
-            "data": { "total_kv_size_bytes": self.sites[site].data.writes.len() * 1000, "state": { "healthy": true } },
+            "data": { "total_kv_size_bytes": self.sites[site].data.writes.len() * 1000 + self.other_bytes, "state": { "healthy": true } },
         } })
     }
 
@@ -298,7 +298,7 @@ impl Databases {
                     "The backup has no snapshot.",
                 )?;
                 json!({
-                    "files": 3, "bytes": 9, "readFiles": 3, "readBytes": 9,
+                    "files": 3, "bytes": 9 + self.backup_bytes + self.log_bytes, "readFiles": 3, "readBytes": 9,
                     "obstacle": self.has_hidden_files.then_some("2 files are hidden or overwritten"),
                     "masterKeys": ["ab"],
                     "clusterKey": if self.has_other_master_key { "cd" } else { "ab" },

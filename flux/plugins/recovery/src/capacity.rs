@@ -1,0 +1,89 @@
+//! Whether data fits on the volumes of the storage servers.
+
+/// The alert `FoundationDBDiskFilling` pages above this share. FoundationDB itself refuses an
+/// exclusion above 90%, but only after its operator has marked the processes for good.
+pub const MAX_PERCENT_AFTER_SHRINK: u64 = 80;
+
+/// The volume of a storage server, in bytes.
+#[derive(Clone, Copy, Debug)]
+pub struct Volume {
+    /// Its size.
+    pub total: u64,
+    /// What the server can still fill, including the free pages in its own files.
+    pub available: u64,
+}
+
+/// Why a database cannot shrink.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum NoRoom {
+    /// Fewer servers report a volume than must remain.
+    Unknown,
+    /// The data needs this share of the remaining volumes.
+    Needs {
+        /// It is rounded up.
+        percent: u64,
+    },
+}
+
+/// Decides whether the data of `before` storage servers fits on `after` of them.
+///
+/// Nothing takes back the operator's mark on a leaving process, so a shrink that cannot fit leaves
+/// a cluster that never reconciles. The largest volumes count as leaving.
+///
+/// # Errors
+///
+/// If the data does not fit, or if that is not known.
+pub fn check_shrink(volumes: &[Volume], before: usize, after: usize) -> Result<(), NoRoom> {
+    let used = |volume: &Volume| u128::from(volume.total.saturating_sub(volume.available));
+    let data: u128 = volumes.iter().map(used).sum();
+    let mut sizes: Vec<u128> = volumes.iter().map(|volume| volume.total.into()).collect();
+    sizes.sort_unstable();
+    let room: u128 = sizes.iter().take(after).sum();
+    if volumes.len() < after || room == 0 {
+        return Err(NoRoom::Unknown);
+    }
+    // A lost server may be the one that leaves, so its share is estimated from the others.
+    let (reporting, all) = (volumes.len() as u128, before.max(volumes.len()) as u128);
+    let percent = (100 * data * all).div_ceil(room * reporting);
+    match u64::try_from(percent).unwrap_or(u64::MAX) {
+        ..=MAX_PERCENT_AFTER_SHRINK => Ok(()),
+        percent => Err(NoRoom::Needs { percent }),
+    }
+}
+
+/// Returns the size of the keys and values that fit on volumes of these sizes. Three copies need
+/// five times their size ("Storage space requirements" in FoundationDB's `administration.rst`), and
+/// writes stop when a disk is 95% full.
+pub fn capacity(sizes: impl IntoIterator<Item = u64>, copies: u64) -> u64 {
+    let usable = sizes.into_iter().fold(0, u64::saturating_add) / 100 * 95;
+    usable / 5 * 3 / copies.max(1)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn filled(count: usize, total: u64, used: u64) -> Vec<Volume> {
+        let available = total - used;
+        vec![Volume { total, available }; count]
+    }
+
+    #[test]
+    fn a_shrink_must_stay_below_the_alert() {
+        let needs = |percent| Err(NoRoom::Needs { percent });
+        assert_eq!(check_shrink(&filled(9, 100, 70), 9, 5), needs(126));
+        assert_eq!(check_shrink(&filled(4, 100, 60), 4, 3), Ok(()));
+        assert_eq!(check_shrink(&filled(4, 100, 61), 4, 3), needs(82));
+        let mixed = [filled(1, 1000, 100), filled(3, 100, 60)].concat();
+        assert_eq!(check_shrink(&mixed, 4, 3), needs(94));
+    }
+
+    #[test]
+    fn a_server_that_does_not_report_still_has_data() {
+        let needs = Err(NoRoom::Needs { percent: 94 });
+        assert_eq!(check_shrink(&filled(3, 100, 70), 4, 3), needs);
+        assert_eq!(check_shrink(&filled(3, 100, 50), 4, 3), Ok(()));
+        assert_eq!(check_shrink(&filled(2, 100, 1), 4, 3), Err(NoRoom::Unknown));
+        assert_eq!(check_shrink(&[], 4, 0), Err(NoRoom::Unknown));
+    }
+}
