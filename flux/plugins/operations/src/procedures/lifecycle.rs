@@ -9,7 +9,7 @@ use inferadb_terminal::output::{print_message, print_warning};
 use super::options::LeaseArgs;
 use super::proposal::{Proposal, is_worth_a_line};
 use super::regions::Regions;
-use super::session::Session;
+use super::session::{Leases, Session};
 use crate::clients::inventory::Cluster;
 use crate::deployment::Deployment;
 use crate::output::progress::Step;
@@ -84,7 +84,7 @@ impl<'a> Retirement<'a> {
     /// Takes the steps that were shown, and runs `deletion` if the rules still allow it.
     pub(crate) async fn execute(
         mut self,
-        deletion: impl Future<Output = Result<()>>,
+        deletion: impl AsyncFnOnce(Leases<'_>) -> Result<()>,
     ) -> Result<()> {
         self.session.approve(&self.proposal, Limit::ZERO)?;
         Box::pin(self.session.execute_and(deletion)).await

@@ -23,4 +23,4 @@ pub(crate) use proposal::{LossReport, Proposal};
 pub(crate) use region::Region;
 pub(crate) use regions::Regions;
 pub(crate) use role::{check_role, is_pinned};
-pub(crate) use session::{Session, way_home};
+pub(crate) use session::{Leases, Session, way_home};

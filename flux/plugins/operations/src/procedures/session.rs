@@ -41,6 +41,36 @@ pub(crate) struct Session<'a> {
     last_observation: Option<Observation>,
 }
 
+/// The leases that a command holds while it deletes something. By default, it needs none.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Leases<'a>(Option<&'a Session<'a>>);
+
+impl Leases<'_> {
+    /// Fails if somebody has taken a lease, or if no database confirms one. After `--take-over`, the
+    /// region may be the target of a failover.
+    pub(crate) async fn check(self) -> Result<()> {
+        let Some(session) = self.0 else {
+            return Ok(());
+        };
+        let mut failures = Vec::new();
+        for database in &session.leases {
+            match session.renew(*database).await {
+                Err(error) if error.kind() == ErrorKind::Conflict => {
+                    return Err(Error::new("another command has taken over the lease")
+                        .next("Nothing more was deleted. Wait until that command has ended."));
+                }
+                result => failures.extend(result.err()),
+            }
+        }
+        // The database of the deleted region stops answering on the way.
+        let is_confirmed = failures.len() < session.leases.len();
+        match failures.pop().filter(|_| !is_confirmed) {
+            Some(error) => Err(error.context("cannot confirm the lease")),
+            None => Ok(()),
+        }
+    }
+}
+
 impl<'a> Session<'a> {
     pub(crate) async fn new(
         regions: &'a Regions,
@@ -134,18 +164,18 @@ impl<'a> Session<'a> {
 
     /// Takes the approved steps.
     pub(crate) async fn execute(&mut self) -> Result<()> {
-        self.execute_and(async { Ok(()) }).await
+        self.execute_and(async |_| Ok(())).await
     }
 
     /// Takes the approved steps, and does more work while it holds the leases. Then releases them,
     /// also after a failure, so that colleagues need not wait for them to expire.
     pub(super) async fn execute_and(
         &mut self,
-        work: impl Future<Output = Result<()>>,
+        work: impl AsyncFnOnce(Leases<'_>) -> Result<()>,
     ) -> Result<()> {
         let result = match Box::pin(self.take_steps()).await {
             Ok(()) => tokio::select! {
-                result = work => result,
+                result = work(Leases(Some(&*self))) => result,
                 never = Box::pin(self.renew_leases()) => match never {},
             },
             Err(error) => Err(error),
@@ -283,13 +313,14 @@ impl<'a> Session<'a> {
             tokio::time::sleep(LEASE_DURATION / 5).await;
             for database in &self.leases {
                 // The next observation shows a lease that is lost.
-                if let Ok(now) = database.now().await {
-                    let _ = self
-                        .change_lease(*database, Changes::default().set(Key::Renewed, now.0))
-                        .await;
-                }
+                let _ = self.renew(*database).await;
             }
         }
+    }
+
+    async fn renew(&self, database: Database<'_>) -> Result<()> {
+        let renewal = Changes::default().set(Key::Renewed, database.now().await?.0);
+        self.change_lease(database, renewal).await
     }
 
     /// Changes a lease only while this run holds it, so that it never releases another person's.

@@ -90,6 +90,7 @@ async fn apply(args: &ApplyArgs, deployment: &Deployment) -> Result<Outcome> {
     for cluster in &running {
         check_role(cluster).await?;
         preview::check_database_upgrade(deployment, cluster).await?;
+        Box::pin(shrinking::check_room(&deployment.environment, cluster)).await?;
     }
     preconditions::check_agents(deployment, &running).await?;
     preconditions::check_destroyed(deployment, &steps).await?;
@@ -131,7 +132,7 @@ async fn apply(args: &ApplyArgs, deployment: &Deployment) -> Result<Outcome> {
     retirements.iter().for_each(Retirement::show);
     approve(args, &preview).await?;
     for retirement in retirements.into_iter().filter(Retirement::has_changes) {
-        retirement.execute(async { Ok(()) }).await?;
+        retirement.execute(async |_| Ok(())).await?;
     }
     if preview.has_changes() {
         print_note("if this apply is interrupted, run `apply` again to resume.");

@@ -14,7 +14,7 @@ use crate::deployment::{Deployment, dev_registry, kept_backups};
 use crate::output::progress::Step;
 use crate::output::prompt;
 use crate::output::{OutputArgs, count};
-use crate::procedures::{LeaseArgs, Regions, Retirement};
+use crate::procedures::{LeaseArgs, Leases, Regions, Retirement};
 use outcome::Outcome;
 use region::Deletion;
 use volumes::Volumes;
@@ -120,19 +120,21 @@ pub(crate) async fn run(args: &DestroyArgs) -> Result<Status> {
         if is_on_docker {
             dev_registry::delete(&deployment).await?;
         }
-        let delete = Box::pin(async {
+        let delete = async |leases: Leases<'_>| {
+            leases.check().await?;
             at_home.delete_records(&deployment).await?;
             for deletion in deletions {
-                deletion.apply(&deployment, args.delete_backups).await?;
+                Box::pin(deletion.apply(&deployment, args.delete_backups, leases)).await?;
             }
-            for volumes in &volumes {
+            for volumes in volumes.iter().filter(|volumes| volumes.has_deletions()) {
+                leases.check().await?;
                 volumes.delete(&deployment).await?;
             }
             Ok(())
-        });
+        };
         match retirement {
-            Some(retirement) => retirement.execute(delete).await?,
-            None => delete.await?,
+            Some(retirement) => Box::pin(retirement.execute(delete)).await?,
+            None => delete(Leases::default()).await?,
         }
         at_home.delete_keys_and_buckets(&deployment).await?;
         if is_on_docker {

@@ -8,6 +8,7 @@ use crate::clients::terraform::Terraform;
 use crate::commands::kubeconfig;
 use crate::deployment::{Deployment, kept_backups};
 use crate::output::progress::Step;
+use crate::procedures::Leases;
 
 pub(super) struct Deletion<'a> {
     cluster: &'a Cluster,
@@ -55,7 +56,12 @@ impl<'a> Deletion<'a> {
         self.resources.len()
     }
 
-    pub(super) async fn apply(self, deployment: &Deployment, deletes_backups: bool) -> Result<()> {
+    pub(super) async fn apply(
+        self,
+        deployment: &Deployment,
+        deletes_backups: bool,
+        leases: Leases<'_>,
+    ) -> Result<()> {
         let step = Step::start(format!("Deleting {}", self.cluster.name));
         let mut options = if self.guards_data && !deployment.is_on_docker() {
             allow_deleting_data(deployment, &self.terraform, &self.resources, &step).await?
@@ -67,6 +73,7 @@ impl<'a> Deletion<'a> {
         if !deletes_backups {
             kept_backups::check_plan(&plan, deployment.name())?;
         }
+        leases.check().await?;
         self.terraform.apply(&plan, &step).await?;
         step.finish(format!("Deleted {}", self.cluster.name));
         kubeconfig::forget(self.cluster).await;

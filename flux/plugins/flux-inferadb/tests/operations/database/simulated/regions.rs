@@ -144,6 +144,19 @@ fn nothing_is_deleted_if_the_active_region_fails_after_the_approval() {
 }
 
 #[test]
+fn nothing_is_deleted_after_a_colleague_has_taken_the_lease() {
+    let world = World::replicating(2);
+    world.before("UpdateLease", || {
+        let holder = r#"{"person":"b@example.com","run":1}"#;
+        world.databases().sites[NYC1].set("lease", holder);
+    });
+    destroy(world, SFO1, "")
+        .exits(2)
+        .says("taken over the lease");
+    assert_eq!(applied(world), "");
+}
+
+#[test]
 fn the_commits_that_a_promotion_has_lost_are_saved_first() {
     let world = World::promoted();
     world.fork.pull();
