@@ -1,13 +1,15 @@
 //! The attributes that a plan changes. Reports end up in pull requests, so they never include a
-//! sensitive value.
+//! sensitive value. They have its keyed digest, so that an approval only holds for the planned value.
 
 use std::collections::BTreeSet;
 
+use aws_lc_rs::hmac;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 use serde_json::value::Index;
 
 const SENSITIVE: &str = "(sensitive)";
+const DIGEST_BYTES: usize = 16;
 
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct AttributeChange {
@@ -15,6 +17,12 @@ pub(crate) struct AttributeChange {
     pub(crate) path: String,
     pub(crate) before: Json,
     pub(crate) after: Json,
+}
+
+impl AttributeChange {
+    pub(super) fn is_sensitive(&self) -> bool {
+        self.before == SENSITIVE
+    }
 }
 
 /// A value before and after a change. Terraform's marks have the shape of the value, with `true`
@@ -25,6 +33,8 @@ pub(super) struct Values<'a> {
     pub(super) after: &'a Json,
     pub(super) sensitive: [&'a Json; 2],
     pub(super) unknown: &'a Json,
+    /// The key of the digests. Without it, readers of a report could test guesses of a value.
+    pub(super) key: &'a str,
 }
 
 impl Values<'_> {
@@ -42,7 +52,10 @@ impl Values<'_> {
             }]
         };
         if self.sensitive.contains(&&Json::Bool(true)) {
-            return change(SENSITIVE.into(), SENSITIVE.into());
+            let key = hmac::Key::new(hmac::HMAC_SHA256, self.key.as_bytes());
+            let tag = hmac::sign(&key, self.after.to_string().as_bytes());
+            let digest = hex::encode(&tag.as_ref()[..DIGEST_BYTES]);
+            return change(SENSITIVE.into(), format!("(sensitive, {digest})").into());
         }
         let sides = [self.before, self.after];
         let objects = sides.into_iter().filter_map(Json::as_object);
@@ -66,6 +79,7 @@ impl Values<'_> {
             after: &self.after[index],
             sensitive: self.sensitive.map(|marks| &marks[index]),
             unknown: &self.unknown[index],
+            key: self.key,
         }
     }
 }
@@ -86,14 +100,29 @@ mod tests {
                 &json!({ "pools": [{}, { "key": true }] }),
             ],
             unknown: &json!({ "id": true }),
+            key: "lineage",
         };
-        assert_eq!(
-            json!(values.changes("")),
-            json!([
-                { "path": "old", "before": SENSITIVE, "after": SENSITIVE },
-                { "path": "pools[0].count", "before": 1, "after": 2 },
-                { "path": "pools[1].key", "before": SENSITIVE, "after": SENSITIVE },
-            ])
-        );
+        let changes = values.changes("");
+        let paths: Vec<&str> = changes.iter().map(|change| change.path.as_str()).collect();
+        assert_eq!(paths, ["old", "pools[0].count", "pools[1].key"]);
+        assert_eq!(changes[1].after, 2);
+        assert!(!json!(changes).to_string().contains("planted"));
+    }
+
+    #[test]
+    fn another_sensitive_value_or_key_is_another_change() {
+        let change = |after: &str, key| {
+            let values = Values {
+                before: &Json::Null,
+                after: &json!(after),
+                sensitive: [&Json::Null, &json!(true)],
+                unknown: &Json::Null,
+                key,
+            };
+            values.changes("token")
+        };
+        assert_eq!(change("first", "a"), change("first", "a"));
+        assert_ne!(change("first", "a"), change("second", "a"));
+        assert_ne!(change("first", "a"), change("first", "b"));
     }
 }

@@ -38,6 +38,9 @@ pub(crate) struct Change {
     pub(crate) kind: String,
     change: Details,
     action_reason: Option<String>,
+    /// The lineage of the state, as the key for the digests of sensitive values.
+    #[serde(skip)]
+    digest_key: String,
 }
 
 #[derive(Deserialize)]
@@ -118,6 +121,7 @@ impl Change {
             after: &self.change.after,
             sensitive: [&self.change.before_sensitive, &self.change.after_sensitive],
             unknown: &self.change.after_unknown,
+            key: &self.digest_key,
         };
         let mut changes = values.changes("");
         changes
@@ -296,6 +300,19 @@ impl Terraform {
             .into_iter()
             .filter(|change| !matches!(change.action(), "no-op" | "read"))
             .collect();
+        // Reading the state costs a run of Terraform, so only a plan with a digest does.
+        let has_digest = |change: &Change| {
+            change
+                .attributes()
+                .iter()
+                .any(AttributeChange::is_sensitive)
+        };
+        if plan.changes.iter().any(has_digest) {
+            let lineage = self.state().await?.lineage;
+            for change in &mut plan.changes {
+                change.digest_key.clone_from(&lineage);
+            }
+        }
         Ok(plan)
     }
 }

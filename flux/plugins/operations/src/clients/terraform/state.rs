@@ -9,6 +9,9 @@ use serde_json::Value as Json;
 /// It has no `Debug`, because outputs and attributes can be secrets.
 #[derive(Default, Deserialize)]
 pub(crate) struct State {
+    /// A random ID, which only the readers of the state know.
+    #[serde(default)]
+    pub(super) lineage: String,
     #[serde(default)]
     outputs: BTreeMap<String, Output>,
     resources: Vec<Resource>,
