@@ -17,6 +17,8 @@ const PASSWORD: &str = "planted-database-password";
 #[derive(Default)]
 struct Api {
     pods: Mutex<Vec<Value>>,
+    /// The objects of other kinds, each with its plural.
+    others: Mutex<Vec<(&'static str, Value)>>,
     /// The last request to fetch the repository.
     request: Mutex<Value>,
     is_ready: AtomicBool,
@@ -89,7 +91,11 @@ impl FakeApi for Api {
             "secrets" => {
                 vec![json!({ "data": { "password": "cGxhbnRlZC1kYXRhYmFzZS1wYXNzd29yZA==" } })]
             }
-            _ => Vec::new(),
+            plural => {
+                let mut others = self.others.lock().unwrap().clone();
+                others.retain(|(kind, _)| *kind == plural);
+                others.into_iter().map(|(_, object)| object).collect()
+            }
         })
     }
 }
@@ -149,6 +155,50 @@ fn status_starts_with_the_crashing_cni_and_does_not_advise_bootstrap() {
 
     api.pods.lock().unwrap().clear();
     workspace.run("status").says("flux inferadb bootstrap prod");
+}
+
+#[test]
+fn status_lists_each_app_with_its_images() {
+    let workspace = Workspace::new();
+    workspace.add_cluster("prod-nyc1", &[("apps", json!({ "blog": {}, "shop": {} }))]);
+    let api = Api::serve(&workspace, "prod-nyc1", Vec::new());
+    for namespace in ["shop", "monitoring"] {
+        let pod = json!({ "spec": { "containers": [{ "image": format!("{namespace}:1.2") }] } });
+        let deployment = json!({
+            "metadata": { "name": "web", "namespace": namespace },
+            "spec": { "replicas": 2, "template": pod },
+            "status": { "readyReplicas": 1 },
+        });
+        api.others.lock().unwrap().push(("deployments", deployment));
+    }
+    workspace
+        .run("status")
+        .says("prod-nyc1  blog  -         -      -\nprod-nyc1  shop  web       1/2    shop:1.2\n")
+        .hides(&["monitoring:1.2"]);
+    let json = workspace.run("status -o json").json();
+    let workload = &json["clusters"][0]["apps"][1]["workloads"][0];
+    assert_eq!(workload["images"], json!(["shop:1.2"]));
+}
+
+#[test]
+fn only_a_new_database_without_a_status_is_starting() {
+    let workspace = Workspace::new();
+    workspace.add_cluster("prod-nyc1", &[]);
+    let api = Api::serve(&workspace, "prod-nyc1", Vec::new());
+    let now = workspace.shell("date -u +%FT%TZ");
+    for (created, is_available, health) in [
+        (now.as_str(), true, "starting"),
+        (&now, false, "unknown"),
+        ("2020-01-01T00:00:00Z", true, "unknown"),
+    ] {
+        let database = json!({
+            "metadata": { "creationTimestamp": created },
+            "status": { "health": { "available": is_available } },
+        });
+        *api.others.lock().unwrap() = vec![("foundationdbclusters", database)];
+        let json = workspace.run("status -o json").json();
+        assert_eq!(json["clusters"][0]["database"]["health"], health);
+    }
 }
 
 #[test]

@@ -40,7 +40,7 @@ fn a_cluster_that_does_not_answer_is_a_row() {
 
     let run = workspace
         .run("status --timeout 15s")
-        .exits(0)
+        .exits(3)
         .hides(&["\x1b"])
         .says("prod-frozen     unreachable  -      -")
         .says("staging-absent  not found    -      -")

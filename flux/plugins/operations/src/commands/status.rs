@@ -21,14 +21,14 @@ const CLEAR_SCREEN: &str = "\x1b[H\x1b[2J";
 
 /// Show how each cluster is doing, and why something is not ready.
 ///
-/// Prints one row for each cluster, the error budgets, and then the problems and firing alerts,
+/// Prints one row for each cluster, the apps with their images, the error budgets, and then the problems and firing alerts,
 /// with causes before effects. LAG is how far the standby is behind, BACKUP the age of the latest
 /// point that can be restored, and CERTS the time until the first certificate expires. A cluster
 /// that does not answer is a row, too. Finally, `status` lists what is missing for a failover or a
 /// restore. The command changes nothing.
 ///
 /// Exit codes: 0 for success, 1 if `--exit-code` is set and a cluster is degraded, unreachable or
-/// not found, 2 if the command fails.
+/// not found, 2 if the command fails, 3 if a cluster is unreachable and `--exit-code` is not set.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Show all clusters
@@ -86,8 +86,11 @@ pub(crate) async fn run(args: &StatusArgs) -> Result<Status> {
             .clusters
             .iter()
             .all(|cluster| matches!(cluster.state, State::Healthy | State::Warning));
+        let mut states = status.clusters.iter().map(|cluster| cluster.state);
         return Ok(if args.exit_code && !works {
             Status::Findings
+        } else if states.any(|state| state == State::Unreachable) {
+            Status::Unreachable
         } else {
             Status::Success
         });

@@ -39,6 +39,8 @@ pub(crate) struct ClusterStatus {
     pub(crate) database: Option<Database>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) postgres: Vec<Postgres>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) apps: Vec<App>,
     /// The certificate that expires first.
     pub(crate) certificate: Option<Certificate>,
     /// The share that is left, by SLO. It is negative if the objective is missed.
@@ -112,6 +114,22 @@ pub(crate) struct Database {
     pub(crate) standby_gaps: Option<Vec<Gap>>,
 }
 
+/// One of the user's apps.
+#[derive(Serialize)]
+pub(crate) struct App {
+    pub(crate) name: String,
+    /// Its Deployments, StatefulSets and CronJobs. There are none until Flux has applied the app.
+    pub(crate) workloads: Vec<Workload>,
+}
+
+#[derive(Serialize)]
+pub(crate) struct Workload {
+    pub(crate) name: String,
+    /// `None` for a CronJob.
+    pub(crate) pods: Option<Ratio>,
+    pub(crate) images: Vec<String>,
+}
+
 /// A `Cluster` of CloudNativePG.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -141,6 +159,8 @@ pub(crate) enum DatabaseHealth {
     Healthy,
     Degraded,
     Unavailable,
+    /// It is new and available, and has no status yet.
+    Starting,
     #[default]
     Unknown,
 }

@@ -17,6 +17,7 @@ use crate::output::duration::before;
 const LISTED: &[Kind] = &[
     kinds::NODE,
     kinds::POD,
+    kinds::VOLUME_CLAIM,
     kinds::DEPLOYMENT,
     kinds::STATEFUL_SET,
     kinds::DAEMON_SET,

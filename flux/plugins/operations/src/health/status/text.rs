@@ -25,6 +25,7 @@ const HEADINGS: &[&str] = &[
 ];
 const COPY_HEADINGS: &[&str] = &["CLUSTER", "IDENTITY", "EPOCH", "PATH", "SERVICES"];
 const POSTGRES_HEADINGS: &[&str] = &["CLUSTER", "POSTGRESQL", "READY", "RESTORABLE FROM", "UNTIL"];
+const APP_HEADINGS: &[&str] = &["CLUSTER", "APP", "WORKLOAD", "READY", "IMAGES"];
 const BUDGET_HEADINGS: &[&str] = &["CLUSTER", "REMAINING ERROR BUDGETS"];
 const MAX_PROBLEMS: usize = 8;
 pub(super) const MAX_CAUSE: usize = 700;
@@ -37,6 +38,7 @@ impl Report for FleetStatus {
         }
         let mut text = table.text();
         text += &section(COPY_HEADINGS, self.clusters.iter().filter_map(copy));
+        text += &section(APP_HEADINGS, self.clusters.iter().flat_map(apps));
         text += &section(POSTGRES_HEADINGS, self.clusters.iter().flat_map(postgres));
         text += &section(
             BUDGET_HEADINGS,
@@ -112,6 +114,24 @@ fn copy(cluster: &ClusterStatus) -> Option<Vec<String>> {
         let cells = cells.map(|cell| cell.unwrap_or("-").to_owned());
         std::iter::once(cluster.name.clone()).chain(cells).collect()
     })
+}
+
+fn apps(cluster: &ClusterStatus) -> Vec<Vec<String>> {
+    let mut rows = Vec::new();
+    for app in &cluster.apps {
+        let mut row = |cells: [&str; 3]| {
+            let all = [cluster.name.as_str(), &app.name].into_iter().chain(cells);
+            rows.push(all.map(str::to_owned).collect());
+        };
+        if app.workloads.is_empty() {
+            row(["-"; 3]);
+        }
+        for workload in &app.workloads {
+            let ready = workload.pods.map_or_else(|| "-".to_owned(), ratio);
+            row([&workload.name, &ready, &workload.images.join(", ")]);
+        }
+    }
+    rows
 }
 
 fn postgres(cluster: &ClusterStatus) -> impl Iterator<Item = Vec<String>> {
@@ -228,6 +248,7 @@ fn database(database: &Database) -> String {
         DatabaseHealth::Healthy => "healthy",
         DatabaseHealth::Degraded => "degraded",
         DatabaseHealth::Unavailable => "unavailable",
+        DatabaseHealth::Starting => "starting",
         DatabaseHealth::Unknown => "unknown",
     };
     database

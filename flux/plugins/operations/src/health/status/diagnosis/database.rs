@@ -18,6 +18,8 @@ use crate::procedures::is_pinned;
 const MAX_SAMPLE_AGE: Duration = Duration::from_mins(3);
 const MAX_REPLICATION_LAG: Duration = Duration::from_mins(1);
 const MIN_FREE_DISK: f64 = 0.2;
+/// A new database needs its volumes and images, and then the kubelet delivers the cluster file.
+const MAX_START: Duration = Duration::from_mins(15);
 
 pub(super) fn diagnose(cluster: &Cluster, snapshot: &Snapshot, status: &mut ClusterStatus) {
     let role = snapshot.settings.iter().flatten().find_map(|settings| {
@@ -63,6 +65,13 @@ pub(super) fn diagnose(cluster: &Cluster, snapshot: &Snapshot, status: &mut Clus
         {
             return status.error(Missing, "Database", "Flux has not created it yet");
         }
+        Err(_) if is_starting(snapshot) => {
+            database.health = DatabaseHealth::Starting;
+            status.warning(
+                "Database",
+                "starting: it is available, and has no status yet",
+            );
+        }
         Err(error) => status.error(
             Unknown,
             "Database",
@@ -84,6 +93,16 @@ pub(super) fn diagnose(cluster: &Cluster, snapshot: &Snapshot, status: &mut Clus
         None => {}
     }
     status.database = Some(database);
+}
+
+/// Whether the database is new, and its operator has reached it.
+fn is_starting(snapshot: &Snapshot) -> bool {
+    let mut databases = snapshot.objects(kinds::FOUNDATIONDB_CLUSTER).iter();
+    databases.any(|database| {
+        let created = database.time("/metadata/creationTimestamp");
+        database.is("/status/health/available")
+            && created.is_some_and(|time| since(time) < MAX_START)
+    })
 }
 
 fn report_gap(gap: &Gap, status: &mut ClusterStatus) {

@@ -1,12 +1,14 @@
 //! Turns a snapshot into figures and problems. The modules run in the order in which failures
 //! spread, so that the first problem of a cluster is most likely the cause of the others.
 
+mod apps;
 mod certificates;
 mod controllers;
 mod database;
 mod gateway;
 mod nodes;
 mod pods;
+mod volumes;
 mod workloads;
 
 use std::collections::BTreeMap;
@@ -32,7 +34,9 @@ pub(super) fn diagnose(
     report_gaps(snapshot, status);
     controllers::diagnose_inputs(cluster, snapshot, status);
     certificates::diagnose(snapshot, status);
+    volumes::diagnose(snapshot, status);
     workloads::diagnose(cluster, snapshot, status);
+    status.apps = apps::list(cluster, snapshot);
     if cluster.has_database() {
         database::diagnose(cluster, snapshot, status);
     }
