@@ -28,7 +28,7 @@ use crate::clients::variables;
 use crate::output::secret::Secret;
 use crate::secrets::secret_store::SecretStore;
 pub(crate) use files::{take_steps, write_changed};
-pub(crate) use homes::{HomePlan, Remainder};
+pub(crate) use homes::{HomePlan, KeyIssuer, Remainder};
 pub(crate) use plans::{AccountPlan, Planned, Plans, Purpose, RegionPlan};
 use workspace::Workspace;
 

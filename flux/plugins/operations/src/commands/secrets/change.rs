@@ -2,7 +2,6 @@
 
 use std::path::Path;
 
-use inferadb_environment::SecretFiles;
 use inferadb_terminal::error::{Error, Result};
 
 use crate::output::secret::Secret;
@@ -13,23 +12,17 @@ use crate::secrets::secret_store::{Properties, app_of_key};
 const MASTER_KEY: &str = "master_key";
 
 /// Returns the key with this name.
-pub(super) fn entry(key: &str) -> Result<&'static Entry> {
-    // People know the master key by several names, such as that of its Secret.
-    if key.to_lowercase().contains("master") {
-        return Err(refuse_master_key());
-    }
+pub(super) fn entry(environment: &str, key: &str) -> Result<&'static Entry> {
     if let Some((app, _)) = app_of_key(key) {
         return Err(
             Error::new(format!("`{key}` belongs to an app")).next(format!(
-                "Run `flux inferadb secrets set ENV {app} VARIABLE`."
+                "Run `flux inferadb secrets set {environment} {app} VARIABLE` for each variable."
             )),
         );
     }
-    if key.starts_with(&SecretFiles::key_of("")) {
-        return Err(
-            Error::new(format!("`{key}` only decrypts the files of an app"))
-                .next("`apply` replaces it when a person leaves `secret_recipients`."),
-        );
+    // People know the master key by several names, such as that of its Secret.
+    if key.to_lowercase().contains("master") {
+        return Err(refuse_master_key());
     }
     SECRETS
         .iter()

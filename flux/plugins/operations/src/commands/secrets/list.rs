@@ -19,7 +19,7 @@ use crate::secrets::secret_store::SecretStore;
 
 /// List the secrets of each environment, with the age and the consumers of each secret.
 ///
-/// The age comes from the store, and the consumers from the running clusters. The command
+/// The age is that of the value in the store. The consumers come from the running clusters. The command
 /// reads no values. Dev has no store: the cluster generates the secrets.
 ///
 /// Exit codes: 0 for success, 1 if a store or cluster cannot be read or a key is missing, 2 if the

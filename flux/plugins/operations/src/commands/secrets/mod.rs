@@ -3,6 +3,7 @@
 mod change;
 mod export;
 mod import;
+mod issued;
 mod list;
 mod rotate;
 mod set;

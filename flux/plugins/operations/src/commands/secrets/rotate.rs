@@ -9,7 +9,7 @@ use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::{print_error, print_message};
 use serde::Serialize;
 
-use super::change;
+use super::{change, issued};
 use crate::clients::inventory::{Fleet, RepositoryArgs};
 use crate::clients::provider::Provider;
 use crate::deployment::account;
@@ -31,7 +31,8 @@ const SMOKE_PAUSE: Duration = Duration::from_secs(15);
 /// Checks that every cluster is reachable, shows what will restart, and asks. Then stores the new
 /// version, waits for external-secrets, restarts the consumers one after another, and runs `smoke`.
 /// Standby regions go first. The CA of the database goes through three such phases, so that old and
-/// new pods trust each other. Control's master key cannot be rotated.
+/// new pods trust each other. The old key of a bucket is revoked last. Control's master key cannot
+/// be rotated.
 ///
 /// After an interruption, run the command again. The command stops if someone else changes the
 /// secret.
@@ -48,13 +49,13 @@ const SMOKE_PAUSE: Duration = Duration::from_secs(15);
 pub(super) struct RotateArgs {
     /// Environment to change
     #[arg(value_name = "ENV")]
-    environment: String,
+    pub(super) environment: String,
     /// Key of the store, as shown by `secrets list`
     #[arg(value_name = "KEY")]
-    key: String,
+    pub(super) key: String,
     /// JSON file with the properties to set, or `-` for standard input [default: generate new keys]
     #[arg(long, value_name = "FILE")]
-    values: Option<PathBuf>,
+    pub(super) values: Option<PathBuf>,
     /// Do not ask for approval
     #[arg(long, short)]
     yes: bool,
@@ -62,22 +63,37 @@ pub(super) struct RotateArgs {
     #[arg(long, value_name = "DURATION", default_value = "20m", value_parser = duration::parse)]
     timeout: Duration,
     #[command(flatten)]
-    output: OutputArgs,
+    pub(super) output: OutputArgs,
     #[command(flatten)]
-    repository: RepositoryArgs,
+    pub(super) repository: RepositoryArgs,
     #[command(flatten)]
     target: TargetArgs,
 }
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-struct Rotated<'a> {
+pub(super) struct Rotated<'a> {
     environment: &'a str,
     key: &'a str,
     properties: Vec<String>,
     clusters: Vec<&'a str>,
     is_complete: bool,
     smoke: Vec<Outcome>,
+}
+
+impl<'a> Rotated<'a> {
+    /// Returns a complete rotation without a smoke test.
+    pub(super) fn new(args: &'a RotateArgs, properties: Vec<String>, sites: &[Site<'a>]) -> Self {
+        let clusters = sites.iter().map(|site| site.cluster.name.as_str());
+        Self {
+            environment: &args.environment,
+            key: &args.key,
+            properties,
+            clusters: clusters.collect(),
+            is_complete: true,
+            smoke: Vec::new(),
+        }
+    }
 }
 
 impl Report for Rotated<'_> {
@@ -97,7 +113,10 @@ impl Report for Rotated<'_> {
 }
 
 pub(super) async fn run(args: &RotateArgs) -> Result<Status> {
-    let entry = change::entry(&args.key)?;
+    if issued::is_issued(&args.key) {
+        return Box::pin(issued::rotate(args)).await;
+    }
+    let entry = change::entry(&args.environment, &args.key)?;
     let fleet = Fleet::open(&args.repository)?;
     let environment = args.environment.as_str();
     let mut clusters = fleet.environment(environment)?;
@@ -157,12 +176,8 @@ pub(super) async fn run(args: &RotateArgs) -> Result<Status> {
         store: &store,
         properties: &properties,
     };
-    rollout.describe(&sites, versions.first().and_then(|(phase, _)| *phase));
-    confirm(
-        &format!("Rotate `{}` in {environment}?", entry.key),
-        args.yes,
-    )
-    .await?;
+    let first_phase = versions.first().and_then(|(phase, _)| *phase);
+    rollout.approve(&sites, first_phase).await?;
     let mut outcomes = Vec::new();
     for (phase, version) in &versions {
         if let Some(phase) = phase {
@@ -189,17 +204,10 @@ pub(super) async fn run(args: &RotateArgs) -> Result<Status> {
         }
         (None, None) => {}
     }
-    let clusters = sites
-        .iter()
-        .map(|site| site.cluster.name.as_str())
-        .collect();
     args.output.print(&Rotated {
-        environment,
-        key: entry.key,
-        properties,
-        clusters,
         is_complete: failure.is_none(),
         smoke: outcomes,
+        ..Rotated::new(args, properties, &sites)
     })?;
     Ok(if failure.is_none() {
         Status::Success
@@ -209,10 +217,10 @@ pub(super) async fn run(args: &RotateArgs) -> Result<Status> {
 }
 
 /// The steps for each version of a key.
-struct Rollout<'a> {
-    args: &'a RotateArgs,
-    store: &'a SecretStore,
-    properties: &'a [String],
+pub(super) struct Rollout<'a> {
+    pub(super) args: &'a RotateArgs,
+    pub(super) store: &'a SecretStore,
+    pub(super) properties: &'a [String],
 }
 
 impl Rollout<'_> {
@@ -222,7 +230,12 @@ impl Rollout<'_> {
         })
     }
 
-    fn describe(&self, sites: &[Site<'_>], first_phase: Option<usize>) {
+    /// Shows what will restart, and asks.
+    pub(super) async fn approve(
+        &self,
+        sites: &[Site<'_>],
+        first_phase: Option<usize>,
+    ) -> Result<()> {
         let name = self.store.name(&self.args.key);
         print_message(&format!(
             "This replaces {} of {name} in {}.",
@@ -257,6 +270,8 @@ impl Rollout<'_> {
             ));
         }
         print_message("");
+        let (key, environment) = (&self.args.key, &self.args.environment);
+        confirm(&format!("Rotate `{key}` in {environment}?"), self.args.yes).await
     }
 
     async fn store(&self, version: &Properties, replaces: &VersionId) -> Result<VersionId> {
@@ -267,7 +282,7 @@ impl Rollout<'_> {
         Ok(id)
     }
 
-    async fn run(
+    pub(super) async fn run(
         &self,
         sites: &[Site<'_>],
         targets: &[Target],

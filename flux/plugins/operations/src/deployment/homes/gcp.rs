@@ -30,38 +30,63 @@ pub(super) async fn remainders(deployment: &Deployment) -> Result<Vec<Remainder>
     Ok(remaining)
 }
 
+/// The service account with which a region's FoundationDB reaches its backups.
+pub(super) struct BackupAccount {
+    pub(super) project: Project,
+    pub(super) name: String,
+    pub(super) store_key: String,
+    host: String,
+}
+
+impl BackupAccount {
+    pub(super) fn all(deployment: &Deployment) -> Vec<Self> {
+        let environment = &deployment.environment;
+        let id = deployment.account_id();
+        let Some(id) = id.filter(|_| environment.has_backups()) else {
+            return Vec::new();
+        };
+        // The names are as in the module `gcp-account`, and in flux/common/fdb-backup-keys.
+        let account = |region: &Region| Self {
+            project: Project::new(&deployment.provider, id, &region.region),
+            name: format!("fdb-backup-{}", region.name),
+            store_key: format!("bucket-{}-backup", region.name),
+            host: format!("@{}", Home::Gcp.bucket_host(&region.region)),
+        };
+        environment.regions().iter().map(account).collect()
+    }
+
+    /// `credentials` is the file that FoundationDB reads.
+    pub(super) fn properties(&self, key: &NewKey) -> Properties {
+        let account = json!({ "api_key": key.id, "secret": key.secret.expose() });
+        let file = json!({ "accounts": { &self.host: account } });
+        Properties::from([
+            ("id".to_owned(), key.id.clone().into()),
+            ("credentials".to_owned(), file.to_string().into()),
+        ])
+    }
+}
+
 /// Gives each region a key. The account's root must be applied.
 pub(super) async fn apply_backup_keys(deployment: &Deployment) -> Result<()> {
-    let environment = &deployment.environment;
-    let Some(id) = deployment
-        .account_id()
-        .filter(|_| environment.has_backups())
-    else {
-        return Ok(());
-    };
-    let store = deployment.secret_store()?;
-    for region in environment.regions() {
-        let project = Project::new(&deployment.provider, id, &region.region);
-        apply(&project, &store, region).await.map_err(|error| {
-            error.context(format!("cannot give {} a key for its backups", region.name))
-        })?;
+    for account in BackupAccount::all(deployment) {
+        let context = format!("cannot give {} a key for the backups", account.name);
+        let applied = apply(&account, &deployment.secret_store()?).await;
+        applied.map_err(|error| error.context(context))?;
     }
     Ok(())
 }
 
-async fn apply(project: &Project, store: &SecretStore, region: &Region) -> Result<()> {
-    // As in the module `gcp-account`, and in flux/common/fdb-backup-keys.
-    let account = format!("fdb-backup-{}", region.name);
-    let store_key = format!("bucket-{}-backup", region.name);
-    let stored = store.get_for_update(&store_key).await?;
+async fn apply(account: &BackupAccount, store: &SecretStore) -> Result<()> {
+    let (project, store_key) = (&account.project, account.store_key.as_str());
+    let stored = store.get_for_update(store_key).await?;
     let stored_id = stored.as_ref().and_then(|(value, _)| value.get("id"));
     let (used, unused): (Vec<String>, Vec<String>) = project
-        .keys(&account)
+        .keys(&account.name)
         .await?
         .into_iter()
         .partition(|id| stored_id.is_some_and(|stored| stored.expose() == id));
     if !used.is_empty() {
-        if !unused.is_empty() && is_delivered(store, &store_key).await? {
+        if !unused.is_empty() && is_delivered(store, store_key).await? {
             for id in unused {
                 project.delete_key(&id).await?;
                 Step::done(&format!("Revoked the unused HMAC key {id}"));
@@ -69,11 +94,11 @@ async fn apply(project: &Project, store: &SecretStore, region: &Region) -> Resul
         }
         return Ok(());
     }
-    let properties = properties(&project.create_key(&account).await?, region);
+    let properties = account.properties(&project.create_key(&account.name).await?);
     if let Some((_, version)) = stored {
-        store.put(&store_key, &properties, &version).await?;
+        store.put(store_key, &properties, &version).await?;
     } else {
-        store.create(&[(&store_key, properties)]).await?;
+        store.create(&[(store_key, properties)]).await?;
     }
     Step::done(&format!("Stored a new HMAC key in {store_key}"));
     Ok(())
@@ -82,15 +107,4 @@ async fn apply(project: &Project, store: &SecretStore, region: &Region) -> Resul
 async fn is_delivered(store: &SecretStore, key: &str) -> Result<bool> {
     let mut stored = store.list().await?.into_iter();
     Ok(stored.any(|it| it.key == key && it.is_delivered()))
-}
-
-/// `credentials` is the file that FoundationDB reads.
-fn properties(key: &NewKey, region: &Region) -> Properties {
-    let host = format!("@{}", Home::Gcp.bucket_host(&region.region));
-    let file =
-        json!({ "accounts": { host: { "api_key": key.id, "secret": key.secret.expose() } } });
-    Properties::from([
-        ("id".to_owned(), key.id.clone().into()),
-        ("credentials".to_owned(), file.to_string().into()),
-    ])
 }

@@ -5,6 +5,7 @@
 mod aws;
 mod digitalocean;
 mod gcp;
+mod key_issuer;
 mod remainder;
 
 use std::collections::BTreeSet;
@@ -16,6 +17,7 @@ use super::Deployment;
 use crate::clients::inventory::Cluster;
 use crate::clients::terraform::Terraform;
 pub(crate) use digitalocean::{HomePlan, Leftovers};
+pub(crate) use key_issuer::KeyIssuer;
 pub(crate) use remainder::Remainder;
 
 /// Gives a root module what its backend needs.

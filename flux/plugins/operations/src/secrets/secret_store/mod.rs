@@ -124,7 +124,7 @@ impl SecretStore {
     ) -> Result<VersionId> {
         match self {
             Self::Cloud(store) => store.put(key, properties, replaces).await,
-            Self::Git(store) => store.put(key, properties, replaces).await,
+            Self::Git(store) => store.put(key, properties, None, replaces).await,
         }
     }
 

@@ -38,12 +38,12 @@ pub(super) struct Bucket {
 }
 
 /// A Spaces key, which can write to one bucket.
-pub(super) struct Key {
+pub(crate) struct Key {
     /// Its name in the team.
-    pub(super) name: String,
+    pub(crate) name: String,
     /// Its key in the secret store.
-    pub(super) store_key: String,
-    pub(super) grants: Grants,
+    pub(crate) store_key: String,
+    pub(crate) grants: Grants,
     /// The hosts for which FoundationDB uses the key. Other programs get the key as two properties.
     hosts: BTreeSet<String>,
 }
@@ -55,7 +55,7 @@ impl Bucket {
 }
 
 impl Key {
-    pub(super) fn properties(&self, new: &NewKey) -> Properties {
+    pub(crate) fn properties(&self, new: &NewKey) -> Properties {
         if self.hosts.is_empty() {
             return Properties::from([
                 ("id".to_owned(), new.id.clone().into()),
@@ -73,7 +73,7 @@ impl Key {
 }
 
 /// Returns the API for keys and DNS, which belong to no region.
-pub(super) fn team<'a>(provider: &'a Provider, environment: &Environment) -> HomeRegion<'a> {
+pub(crate) fn team<'a>(provider: &'a Provider, environment: &Environment) -> HomeRegion<'a> {
     let region = environment.regions().first().map(|it| it.region.as_str());
     HomeRegion::new(provider, Home::DigitalOcean, region.unwrap_or_default())
 }

@@ -25,18 +25,7 @@ impl KeyPlan {
             provider,
             ..
         } = deployment;
-        let regions = || environment.regions().iter();
-        let mut buckets = Vec::new();
-        let of_apps = regions().flat_map(|region| environment.app_buckets(region));
-        let stores = regions().filter_map(|region| environment.backup_bucket(region));
-        let stores = stores.chain(of_apps.map(|(_, bucket)| bucket));
-        for place in stores.map(|it| it.region).collect::<BTreeSet<_>>() {
-            let cloud = HomeRegion::new(provider, Home::DigitalOcean, &place);
-            buckets.extend(cloud.buckets().await?);
-        }
-        let exists = |name: &str| buckets.iter().any(|it| it == name);
-        let keys = regions().flat_map(|region| desired::keys(environment, region, &exists));
-        let keys: Vec<Key> = keys.collect();
+        let keys = needed_keys(deployment).await?;
         let mut plan = Self::default();
         if keys.is_empty() {
             return Ok(plan);
@@ -85,4 +74,21 @@ impl KeyPlan {
         }
         Ok(())
     }
+}
+
+/// Returns the keys that follow from the environment's file, and whose buckets exist.
+pub(crate) async fn needed_keys(deployment: &Deployment) -> Result<Vec<Key>> {
+    let (environment, provider) = (&deployment.environment, &deployment.provider);
+    let regions = || environment.regions().iter();
+    let mut buckets = Vec::new();
+    let of_apps = regions().flat_map(|region| environment.app_buckets(region));
+    let stores = regions().filter_map(|region| environment.backup_bucket(region));
+    let stores = stores.chain(of_apps.map(|(_, bucket)| bucket));
+    for place in stores.map(|it| it.region).collect::<BTreeSet<_>>() {
+        let cloud = HomeRegion::new(provider, Home::DigitalOcean, &place);
+        buckets.extend(cloud.buckets().await?);
+    }
+    let exists = |name: &str| buckets.iter().any(|it| it == name);
+    let keys = regions().flat_map(|region| desired::keys(environment, region, &exists));
+    Ok(keys.collect())
 }

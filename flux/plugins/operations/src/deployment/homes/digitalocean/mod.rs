@@ -16,7 +16,9 @@ use inferadb_terminal::error::Result;
 use super::remainder::Remainder;
 use crate::clients::provider::HomeRegion;
 use crate::deployment::Deployment;
+pub(super) use desired::{Key, team};
 use keys::KeyPlan;
+pub(super) use keys::needed_keys;
 pub(crate) use leftovers::Leftovers;
 pub(crate) use plan::HomePlan;
 

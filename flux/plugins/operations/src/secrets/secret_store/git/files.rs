@@ -139,12 +139,8 @@ impl Files {
         })
     }
 
-    pub(super) async fn set(
-        &mut self,
-        key: &str,
-        properties: &Properties,
-        note: Option<&str>,
-    ) -> Result<()> {
+    /// Fails while a change of the people awaits `apply`.
+    pub(super) fn check_recipients(&self) -> Result<()> {
         if self.change_of_recipients().is_some() {
             let name = &self.environment;
             return Err(Error::new(
@@ -154,6 +150,16 @@ impl Files {
                 "Nothing was written. Run `flux inferadb apply {name}` first."
             )));
         }
+        Ok(())
+    }
+
+    pub(super) async fn set(
+        &mut self,
+        key: &str,
+        properties: &Properties,
+        note: Option<&str>,
+    ) -> Result<()> {
+        self.check_recipients()?;
         let file = match app_of_key(key) {
             Some((app, name)) => {
                 let recipients = self.recipients_of_app(app).await?;

@@ -55,19 +55,40 @@ impl GitStore {
     pub(crate) async fn list(&self) -> Result<Vec<StoredKey>> {
         let files = self.files().await?;
         let mut keys = Vec::new();
-        for key in files.secrets.keys() {
-            let time = Program::git(&self.root, "log")
-                .args(["-1", "--format=%ct", &format!("origin/{BRANCH}"), "--"])
-                .arg(files.path(key))
-                .output()
-                .await?;
-            let seconds = time.expose().trim().parse().ok();
+        for (key, file) in &files.secrets {
             keys.push(StoredKey {
                 key: key.clone(),
-                changed: seconds.and_then(|it| OffsetDateTime::from_unix_timestamp(it).ok()),
+                changed: self.changed(&files.path(key), file).await?,
             });
         }
         Ok(keys)
+    }
+
+    /// Returns when the value in a file last changed. A commit that only encrypts the file for other
+    /// recipients does not count: whoever could read the value before still knows it.
+    async fn changed(&self, path: &str, current: &Encrypted) -> Result<Option<OffsetDateTime>> {
+        let log = Program::git(&self.root, "log")
+            .args(["--format=%H %ct", &format!("origin/{BRANCH}"), "--", path])
+            .output()
+            .await?;
+        let mut commits = log.expose().lines().filter_map(|line| line.split_once(' '));
+        let Some((_, mut time)) = commits.next() else {
+            return Ok(None);
+        };
+        let mut newer = current.clone();
+        for (commit, earlier_time) in commits {
+            let show = Program::git(&self.root, "show").arg(format!("{commit}:{path}"));
+            // This commit can have deleted the file.
+            let Ok(text) = show.output().await else { break };
+            let earlier = Encrypted(text.expose().to_owned());
+            // An app's age key is replaced in the same commit, and its note shows that.
+            if earlier.recipients() == newer.recipients() || earlier.note() != newer.note() {
+                break;
+            }
+            (newer, time) = (earlier, earlier_time);
+        }
+        let seconds = time.parse().ok();
+        Ok(seconds.and_then(|seconds| OffsetDateTime::from_unix_timestamp(seconds).ok()))
     }
 
     pub(super) async fn get_for_update(
@@ -158,13 +179,14 @@ impl GitStore {
         self.change(&message, true, set).await.map(drop)
     }
 
-    /// Replaces a version of a key. On a protected branch, it fails instead of proposing the
+    /// Replaces a version of a key, with a note like that of [`GitStore::overwrite`]. On a protected branch, it fails instead of proposing the
     /// commit. After a merge, the next run would generate another value, and never reach the
     /// restarts.
-    pub(super) async fn put(
+    pub(crate) async fn put(
         &self,
         key: &str,
         properties: &Properties,
+        note: Option<&str>,
         replaces: &VersionId,
     ) -> Result<VersionId> {
         let message = format!("Rotate {key} of {}", self.environment);
@@ -173,7 +195,7 @@ impl GitStore {
             if current.is_none_or(|current| current.0 != replaces.0) {
                 return Err(changed_meanwhile(&files.path(key)));
             }
-            files.set(key, properties, None).await
+            files.set(key, properties, note).await
         };
         let (_, after) = self.change(&message, false, replace).await?;
         let version = after.secrets.get(key).map(Encrypted::version);
@@ -191,6 +213,17 @@ impl GitStore {
         self.change(&message, true, Files::update_recipients)
             .await
             .map(drop)
+    }
+
+    /// Gives an app another age key, and encrypts the app's files for that key.
+    pub(crate) async fn replace_age_key(&self, key: &str) -> Result<()> {
+        let message = format!("Rotate {key} of {}", self.environment);
+        let replace = async |files: &mut Files| {
+            files.check_recipients()?;
+            files.secrets.remove(key);
+            files.update_recipients().await
+        };
+        self.change(&message, false, replace).await.map(drop)
     }
 
     async fn files(&self) -> Result<Files> {
