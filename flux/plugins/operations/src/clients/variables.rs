@@ -2,7 +2,7 @@
 
 use clouds::ProviderType;
 use clouds::digitalocean::StoredKey;
-use clouds::encryption::EncryptionKey;
+use clouds::encryption::{self, EncryptionKey};
 use inferadb_terminal::error::{Error, Result};
 
 /// The names of a variable, the usual one first, and what it contains.
@@ -26,6 +26,10 @@ const OF_SPACES: &[Variable] = &[
     ),
     (&["SPACES_SECRET_ACCESS_KEY"], "the secret of that key"),
 ];
+
+/// A key that somebody creates later decrypts nothing.
+pub(crate) const KEY_ADVICE: &str =
+    "Get the environment's key from a colleague, or from your password manager.";
 
 /// Returns whether the user has an API token for DigitalOcean, and neither variable of Spaces.
 pub(crate) fn has_only_token() -> bool {
@@ -52,7 +56,15 @@ pub(crate) fn check(clouds: &[ProviderType], team: Option<&str>) -> Result<()> {
                     missing.extend(unset(OF_SPACES));
                 }
                 // The cloud has no secret store for the clusters' keys.
-                missing.extend(EncryptionKey::required().err().map(|it| it.to_string()));
+                match EncryptionKey::from_environment() {
+                    Ok(Some(_)) => {}
+                    Ok(None) => missing.push(format!(
+                        "`{}`: the key that encrypts the clusters' secrets. {KEY_ADVICE} Only for a \
+                         new environment, create one with `openssl rand -hex 32`",
+                        encryption::VARIABLE
+                    )),
+                    Err(error) => missing.push(error.to_string()),
+                }
             }
         }
     }

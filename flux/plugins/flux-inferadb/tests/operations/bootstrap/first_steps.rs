@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::{run, trial};
+use super::{run, run_with, trial};
 use crate::workspace::Workspace;
 
 #[test]
@@ -49,6 +49,50 @@ fn doctor_checks_terraform_and_the_provider_of_a_deployment() {
         .says("another version than this plugin");
     workspace.shell("rm -r environments");
     run(&workspace, "doctor").hides(&["Terraform", "another version"]);
+}
+
+#[test]
+fn doctor_tests_the_encryption_key_with_the_cluster() {
+    let workspace = Workspace::with_remote();
+    workspace.add_local_release();
+    let init = format!(
+        "init trial --cloud digitalocean --components --secret-recipients age1{} \
+         --digitalocean-team 5df3e300-4a17-4e24-8b7c-20ca6c9fc25b \
+         --allowed-client-cidrs 203.0.113.7/32 --admin-cidrs 203.0.113.7/32",
+        "q".repeat(58)
+    );
+    run(&workspace, &init).exits(0);
+    run(&workspace, "doctor").says("Get the environment's key from a colleague");
+    let key = "0123456789abcdef".repeat(4);
+    let variables = [
+        "DIGITALOCEAN_TOKEN",
+        "TF_VAR_digitalocean_controller_token",
+        "SPACES_ACCESS_KEY_ID",
+        "SPACES_SECRET_ACCESS_KEY",
+        "INFERADB_ENCRYPTION_KEY",
+    ];
+    let doctor = || {
+        run_with(
+            &workspace,
+            "doctor",
+            &variables.map(|name| (name, key.as_str())),
+        )
+    };
+    doctor().hides(&["encryption key"]);
+    workspace.add_credentials("trial-nyc1", "http://127.0.0.1:1", "");
+    doctor().says("ok:       the encryption key of trial");
+    let problem = provider_requests::Problem {
+        kind: provider_requests::ProblemKind::Other,
+        summary: "Invalid `INFERADB_ENCRYPTION_KEY`".to_owned(),
+        detail: String::new(),
+    };
+    workspace.write(
+        "provider/trial-nyc1.problems",
+        &json!([problem]).to_string(),
+    );
+    doctor()
+        .exits(1)
+        .says("your encryption key does not decrypt the secrets of trial-nyc1");
 }
 
 #[test]

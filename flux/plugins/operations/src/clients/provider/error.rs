@@ -1,7 +1,10 @@
 //! Turns the provider's problems into an error of the plugin.
 
+use clouds::encryption;
 use inferadb_terminal::error::{Error, ErrorKind};
 use provider_requests::{Problem, ProblemKind};
+
+use crate::clients::variables::KEY_ADVICE;
 
 pub(super) fn from_problems(problems: &[Problem]) -> Error {
     let first = problems.first().map_or(ProblemKind::Other, |it| it.kind);
@@ -22,5 +25,11 @@ pub(super) fn from_problems(problems: &[Problem]) -> Error {
         .collect();
     let text = format!("the provider failed: {}", lines.join("\n"));
     tracing::debug!("{text}");
+    // The provider treats it as a denied action, and would advise other permissions.
+    let variable = encryption::VARIABLE;
+    if text.contains(&format!("`{variable}` is not set")) {
+        let problem = format!("the cluster's secrets are encrypted, and `{variable}` is not set");
+        return Error::new(problem).next(KEY_ADVICE).with_kind(kind);
+    }
     Error::new(text).with_kind(kind)
 }
