@@ -32,6 +32,16 @@ fn a_region_gets_its_release_only_after_its_terraform() {
         .run("upgrade production --to 9.9.9")
         .exits(2)
         .says("the release 9.9.9 is not installed");
+    let upgrade = format!("upgrade production --to {second} --exit-code");
+    for (broken, content, message) in [
+        ("provider/version", "0.0.1", "another version"),
+        ("provider/account.error", "error: Log in", "Log in"),
+    ] {
+        let file = workspace.write(broken, content);
+        production.run(&upgrade).exits(2).says(message);
+        assert_eq!(workspace.shell("git status --porcelain"), "");
+        std::fs::remove_file(file).unwrap();
+    }
     production
         .run(&format!("upgrade production sfo1 --to {second:.7}"))
         .exits(0);
