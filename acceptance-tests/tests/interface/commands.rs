@@ -24,11 +24,18 @@ fn add_command(release: &Release, words: &str, lines: &mut Lines) {
     let help = release.output(&format!("flux-inferadb {words} --help"));
     let (_, help) = help.split_once("\nUsage: ").unwrap();
     let help = help.split("\nExamples:").next().unwrap();
-    let Some((_, list)) = help.split_once("\nCommands:\n") else {
+    // The program's own help has several groups of commands, each below a heading.
+    let heading = if words.is_empty() {
+        "\n\n"
+    } else {
+        "\nCommands:\n"
+    };
+    let Some((_, list)) = help.split_once(heading) else {
         return add_items(&format!("command {words}"), help, lines);
     };
-    for row in list.lines().take_while(|row| !row.is_empty()) {
-        let name = row.strip_prefix("  ").unwrap().split(' ').next().unwrap();
+    let rows = list.lines().take_while(|row| *row != "Options:");
+    for row in rows.filter_map(|row| row.strip_prefix("  ")) {
+        let name = row.split(' ').next().unwrap();
         // A row without a name continues a description.
         if !["", "help"].contains(&name) {
             add_command(release, &format!("{words} {name}"), lines);

@@ -3,12 +3,13 @@
 //! files of InferaDB's environments) and `inferadb-operations` (running clusters).
 
 mod complete;
+mod help;
 #[cfg(test)]
 mod reference;
 
 use std::process::ExitCode;
 
-use clap::{CommandFactory as _, Parser, Subcommand};
+use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use inferadb_operations::{CommandLine, Log};
 use inferadb_terminal::{Status, output};
 
@@ -62,7 +63,8 @@ fn main() -> ExitCode {
         output::print_error(&error.to_string());
         return error.status().into();
     }
-    let cli = match Cli::try_parse() {
+    let matches = help::with_groups(Cli::command()).try_get_matches();
+    let cli = match matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
         Ok(cli) => cli,
         Err(error) => {
             let error = command_line.explain(error);

@@ -20,6 +20,7 @@ pub enum Command {
     Plan(plan::PlanArgs),
     Apply(apply::ApplyArgs),
     Upgrade(upgrade::UpgradeArgs),
+    Destroy(destroy::DestroyArgs),
     Status(status::StatusArgs),
     Smoke(smoke::SmokeArgs),
     Kubeconfig(kubeconfig::KubeconfigArgs),
@@ -32,7 +33,6 @@ pub enum Command {
     Restore(restore::RestoreArgs),
     Drill(drill::DrillArgs),
     Chaos(chaos::ChaosArgs),
-    Destroy(destroy::DestroyArgs),
 }
 
 impl Command {

@@ -36,3 +36,16 @@ fn every_command_has_examples_exit_codes_and_json() {
             .says(&format!("  flux inferadb {command}"));
     }
 }
+
+#[test]
+fn the_help_groups_the_commands() {
+    let help = Workspace::new().run("--help").exits(0).stdout;
+    let group_of = |command: &str| {
+        let (before, _) = help.split_once(&format!("\n  {command} ")).unwrap();
+        before.lines().rfind(|line| line.ends_with(':')).unwrap()
+    };
+    assert_eq!(group_of("destroy"), "Environments:");
+    assert_eq!(group_of("secrets"), "Running clusters:");
+    assert_eq!(group_of("restore"), "Failovers and FoundationDB:");
+    assert_eq!(group_of("validate"), "Any Flux repository:");
+}

@@ -11,9 +11,10 @@ use crate::health::smoke::{self, Target, TargetArgs};
 use crate::output::OutputArgs;
 use crate::output::progress::Step;
 
-/// Check that a cluster serves InferaDB, through the public name.
+/// Check that a cluster serves your apps and InferaDB, through the public names.
 ///
-/// Verifies the certificate and the region that answers. Then gets a token from control, writes a
+/// Requests the health path of each app. For InferaDB, verifies the certificate and the region that
+/// answers. Then gets a token from control, writes a
 /// relationship, and checks that the engine allows that access and denies another access. The test
 /// registers a temporary user, and deletes the user again.
 ///

@@ -7,6 +7,7 @@ mod infrastructure;
 use std::time::Duration;
 
 use clap::Args;
+use inferadb_environment::Home;
 use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::print_error;
@@ -164,6 +165,17 @@ pub(crate) async fn run(args: &DrillArgs) -> Result<Status> {
 fn regions(deployment: &Deployment) -> Result<(&Cluster, &Cluster)> {
     let name = deployment.name();
     let instead = format!("Use `flux inferadb failover {name} --to REGION` instead.");
+    let has_drills = match deployment.environment.home() {
+        Some(Home::Aws) => deployment.settings().has_database(),
+        None | Some(Home::DigitalOcean | Home::Gcp) => false,
+    };
+    if !has_drills {
+        return Err(
+            Error::new("a drill needs the home `aws` and the component `foundationdb`").next(format!(
+                "To practice, add a permanent region, and run `flux inferadb failover {name} --to REGION`."
+            )),
+        );
+    }
     let &[home] = deployment.clusters()?.as_slice() else {
         return Err(Error::new(format!(
             "{name} has several permanent regions, whose replication a drill would end"

@@ -25,13 +25,7 @@ pub(super) async fn run(args: &FailoverArgs, fleet: &Fleet, cluster: &Cluster) -
     let (environment, to) = (&args.environment, &args.to);
     let records = DnsRecord::all(cluster);
     let Some(first) = records.first() else {
-        return Err(Error::new(format!(
-            "{} serves no host in the environment's `domain`",
-            cluster.name
-        ))
-        .next(format!(
-            "Add `{to}` to the `regions` of your apps, and apply the change."
-        )));
+        return Err(without_records(fleet, cluster)?);
     };
     let warning = match check_apps(args, first).await {
         Ok(warning) => warning,
@@ -74,6 +68,26 @@ pub(super) async fn run(args: &FailoverArgs, fleet: &Fleet, cluster: &Cluster) -
         Status::Success
     } else {
         Status::Findings
+    })
+}
+
+/// Says why no record can point to a cluster.
+fn without_records(fleet: &Fleet, cluster: &Cluster) -> Result<Error> {
+    let (name, environment, region) = (&cluster.name, &cluster.environment, &cluster.region);
+    let has_hosts = cluster.apps.values().any(|app| !app.hosts.is_empty());
+    Ok(if fleet.environment(environment)?.len() == 1 {
+        Error::new(format!("{environment} has only the region {region}")).next(format!(
+            "To fail over, first add a region with `flux inferadb init {environment} --region REGION`."
+        ))
+    } else if has_hosts {
+        Error::new(format!(
+            "the hosts of {name} are outside of the environment's `domain`"
+        ))
+        .next("Change their records at your DNS provider.")
+    } else {
+        Error::new(format!("{name} serves no host")).next(format!(
+            "Add `{region}` to the `regions` of your apps, and apply the change."
+        ))
     })
 }
 
