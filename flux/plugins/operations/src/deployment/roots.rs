@@ -29,6 +29,15 @@ impl Deployment {
         })
     }
 
+    /// Returns the initialized root module of a region. Terraform would also use a bucket of that
+    /// name in a stranger's account, so the provider first checks the bucket's owner.
+    pub(crate) async fn initialized_root(&self, cluster: &Cluster) -> Result<Terraform> {
+        self.has_backend(cluster).await?;
+        let terraform = self.region_root(cluster)?;
+        terraform.init(true).await?;
+        Ok(terraform)
+    }
+
     fn root(&self, folder: &str, release: &Release, name: &str) -> Result<Terraform> {
         let provider = releases::provider_of(release, &self.provider)?;
         let folder = self.fleet.root.join(folder);

@@ -126,8 +126,7 @@ impl Records<'_> {
 
     /// Returns the address or the name of the cluster's load balancer.
     async fn ingress(self, cluster: &Cluster) -> Result<String> {
-        let terraform = self.deployment.region_root(cluster)?;
-        terraform.init(true).await?;
+        let terraform = self.deployment.initialized_root(cluster).await?;
         let region = terraform.output("region").await?;
         region["ingress_address"]
             .as_str()

@@ -298,10 +298,11 @@ async fn apply_address(run: &Run<'_>, cluster: &Cluster, kubernetes: &Kubernetes
     if deployment.is_on_docker() || deployment.domain().is_some() {
         return Ok(());
     }
-    let terraform = deployment.region_root(cluster)?;
-    if !run.includes(Phase::Infrastructure) {
-        terraform.init(true).await?;
-    }
+    let terraform = if run.includes(Phase::Infrastructure) {
+        deployment.region_root(cluster)?
+    } else {
+        deployment.initialized_root(cluster).await?
+    };
     let address = terraform.output("cluster_address").await?;
     let data = address.as_object().ok_or_else(|| {
         Error::new(format!("Terraform has no address for {}", cluster.name))

@@ -20,8 +20,7 @@ pub(super) struct Infrastructure<'a> {
 impl<'a> Infrastructure<'a> {
     pub(super) async fn open(deployment: &'a Deployment, cluster: &'a Cluster) -> Result<Self> {
         let _step = Step::start("Initializing Terraform");
-        let terraform = deployment.region_root(cluster)?;
-        terraform.init(true).await?;
+        let terraform = deployment.initialized_root(cluster).await?;
         Ok(Self {
             region: &cluster.region,
             adoption: deployment.adoption(),
