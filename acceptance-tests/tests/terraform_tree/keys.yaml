@@ -153,7 +153,7 @@ elsewhere:
   state_encryption.rs: [state_encryption]
   trial.rs: [allowed_client_cidrs]
   workflows.rs: [ci.runner, ci.tool]
-  the plugin's tests of smoke: [accepted_bugs]
+  the plugin's tests of risks: [accepted_bugs, accepted_risks]
   the plugin's tests of stored repositories: [format]
   the plugin's tests of Flux objects:
     - agent_repository

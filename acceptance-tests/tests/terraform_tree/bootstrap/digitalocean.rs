@@ -15,7 +15,7 @@ use test_support::program;
 
 use super::guide::section;
 use super::hosting::TAG;
-use super::laptop::{Laptop, config};
+use super::laptop::{ACCEPT_BUGS, Laptop, config};
 use super::live_cluster::LiveCluster;
 use super::resolver::Resolver;
 use super::running::start_services;
@@ -62,7 +62,7 @@ impl Laptop {
     /// Returns the options of `init` that have no default.
     fn answers(&self) -> String {
         format!(
-            "--image-repository {}/example --image-tag {TAG} --allowed-client-cidrs 127.0.0.0/8 --admin-cidrs 127.0.0.0/8 {}",
+            "--image-repository {}/example --image-tag {TAG} --allowed-client-cidrs 127.0.0.0/8 --admin-cidrs 127.0.0.0/8 {ACCEPT_BUGS} {}",
             self.host,
             self.agent()
         )

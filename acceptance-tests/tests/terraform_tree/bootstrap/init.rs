@@ -283,7 +283,8 @@ async fn an_environment_for_apps_takes_four_answers_and_gets_its_keys() {
     laptop.variables.remove("SPACES_ACCESS_KEY_ID");
     laptop.variables.remove("SPACES_SECRET_ACCESS_KEY");
     std::fs::remove_file(laptop.home().join("bin/age-keygen")).unwrap();
-    let init = "flux inferadb init production --cloud digitalocean --components";
+    let init = "flux inferadb init production --cloud digitalocean --components \
+                --set 'accepted_risks=[pages-nobody]'";
     let mut session = laptop.spawn_on_terminal(init).await;
     for (question, answer) in [
         ("deploy.git]:", ""),
@@ -328,6 +329,11 @@ async fn an_environment_for_apps_takes_four_answers_and_gets_its_keys() {
     let bootstrap = "flux inferadb bootstrap production --push --yes --until secrets && \
                      flux inferadb plan production";
     laptop.run(bootstrap).await.succeeds();
+    let rotate = "flux inferadb secrets rotate production bucket-nyc1-etcd --yes";
+    let rotated = laptop.run(rotate).await.succeeds();
+    assert_eq!(rotated.matches("Revoked the key").count(), 1, "{rotated}");
+    let plan = laptop.run("flux inferadb plan production").await.succeeds();
+    assert!(!plan.contains("Spaces key"), "{plan}");
     assert_eq!(
         Vec::from_iter(laptop.names_of("key")),
         ["flux-inferadb", "idb-5df3e3004a17-production-nyc1-etcd"]

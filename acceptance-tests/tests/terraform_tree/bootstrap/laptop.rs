@@ -20,6 +20,10 @@ use super::hosting::{self, READ_TOKEN, TAG};
 use super::session::{Ended, Session};
 use crate::hashicorp::{HashicorpProvider, reattach};
 
+/// The option of `init` that InferaDB needs in a cloud.
+pub(super) const ACCEPT_BUGS: &str =
+    "--set 'accepted_bugs=[denies-granted-access,allows-revoked-access]'";
+
 /// Runs its arguments on a terminal.
 const ON_TERMINAL: &str = include_str!("terminal.py");
 
@@ -251,7 +255,7 @@ impl Laptop {
     pub(super) async fn init_locally(&self, environment: &str, options: &str) -> String {
         let values = format!(
             "--image-repository {}/example --image-tag {TAG} --allowed-client-cidrs 127.0.0.0/8 \
-             --email ops@example.com {}",
+             --email ops@example.com {ACCEPT_BUGS} --set 'accepted_risks=[pages-nobody]' {}",
             self.host,
             self.agent()
         );

@@ -17,6 +17,7 @@ impl Laptop {
         let script = format!(
             "set -e
              flux inferadb init production --cloud digitalocean --components --domain {DOMAIN} \
+               --set 'accepted_risks=[pages-nobody]' \
                --secret-recipients {} --allowed-client-cidrs 127.0.0.0/8 --admin-cidrs 127.0.0.0/8 {}
              flux inferadb init production --region sfo3 --region-name sfo1 {}
              flux inferadb create app hello --image ghcr.io/stefanprodan/podinfo:6.9.0 --port 9898 --host {DOMAIN}",

@@ -4,13 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use inferadb_fleet::repository::tree::Tree;
+use serde::Deserialize as _;
 use serde_json::Value as Json;
 
 use crate::changes::{self, DeployedValues, KeyChange, Observed, Overlap, Stage, Step};
 use crate::deployed::{self, applied_file};
 use crate::environment::{Environment, file_of};
 use crate::error::{EnvironmentError, Result};
-use crate::settings::{App, Region};
+use crate::settings::{App, Region, Settings};
 use crate::{migration, user_patches, yaml_edit};
 
 /// Returns the changes that await `apply` in each region of an environment, at a commit. It works
@@ -200,15 +201,31 @@ impl Environment {
             })
     }
 
-    /// Fails if a key has changed in a way that its declaration does not allow.
+    /// Fails if a key has changed in a way that its declaration does not allow, or if the change
+    /// adds a risk that the file does not accept.
     pub fn check_changes(&self) -> Result<()> {
         let Some((region, refusal)) = self.refusals().next() else {
-            return Ok(());
+            return self.check_new_risks();
         };
         Err(EnvironmentError::Usage(format!(
             "{refusal} If {region} has no cluster, run `flux inferadb init {}` with `--force`.",
             self.name()
         )))
+    }
+
+    /// A risk that a region already takes must not hold back a repair or an upgrade.
+    fn check_new_risks(&self) -> Result<()> {
+        let mut risks = self.settings().unaccepted_risks();
+        let deployed = self.deployed.applied.values();
+        let deployed = deployed.filter_map(|current| Settings::deserialize(&current.values).ok());
+        let taken: Vec<_> = deployed
+            .flat_map(|settings| settings.unaccepted_risks())
+            .collect();
+        risks.retain(|risk| !taken.iter().any(|other| other.is_same_risk(risk)));
+        match risks.first().filter(|_| !self.deployed.applied.is_empty()) {
+            Some(risk) => Err(EnvironmentError::Usage(risk.to_string())),
+            None => Ok(()),
+        }
     }
 
     /// Returns the steps of `apply` for all regions and the account, or only for one region.

@@ -2,8 +2,9 @@
 //!
 //! The environment's file, the deployed values, the roles and `cluster.yaml` have the key `format`.
 //! A file without that key has format 1 or 2. Format 2 only lacks the key, so it is read as it is.
-//! `format_1` has the sign of that format and its migration, and `steps` has what only the user can
-//! migrate.
+//! `format_1` has the sign of that format and its migration, `format_3` has the risks that needed no
+//! acceptance until then, and `steps` has what only the user can migrate. A key that a format has
+//! introduced names that format as `x-format` in its schema.
 //!
 //! `upgrade` writes the environment's file in the current format. A region's deployed values and
 //! its cluster's folder keep their format until `apply` moves that region, because the plugin of
@@ -11,13 +12,14 @@
 //! format of all regions.
 
 mod format_1;
+mod format_3;
 mod steps;
 
 use inferadb_fleet::repository::tree::Tree;
 use serde_json::{Value as Json, json};
 
 use crate::error::{EnvironmentError, Result};
-use crate::settings::FORMAT;
+use crate::settings::{FORMAT, schema};
 use crate::yaml_edit;
 
 pub use format_1::role_settings_file;
@@ -134,12 +136,16 @@ fn edits(values: &Json) -> Vec<(Vec<&str>, Json)> {
     edits
 }
 
-/// Returns a key of these values that the plugins of format 2 refuse.
-fn key_after_format_2(values: &Json) -> Option<String> {
-    const LIMIT: &str = "container_memory_gib";
-    let mut apps = values["apps"].as_object()?.iter();
-    let (name, _) = apps.find(|(_, app)| app["quota"].get(LIMIT).is_some())?;
-    Some(format!("apps.{name}.quota.{LIMIT}"))
+/// Returns the path of a key in these values that the plugins of a format refuse.
+fn key_after(format: u32, schema: &Json, values: &Json) -> Option<String> {
+    values.as_object()?.iter().find_map(|(key, value)| {
+        let own = schema["properties"].get(key);
+        let own = own.unwrap_or(&schema["additionalProperties"]);
+        if own["x-format"].as_u64() > Some(format.into()) {
+            return Some(key.clone());
+        }
+        key_after(format, own, value).map(|inner| format!("{key}.{inner}"))
+    })
 }
 
 /// Returns the text of an environment's file in the newest format that this plugin and the plugins
@@ -167,14 +173,22 @@ pub(crate) fn for_releases(
             "that release only reads format 1, which {environment} has left. If you have applied \
              the upgrade in no region, revert its commit. Otherwise, choose a later release."
         ),
-        (_, WITHOUT_KEY) if let Some(key) = key_after_format_2(&values) => format!(
-            "that release does not know the key `{key}`. Remove the key, which limits containers \
-             to 2 GiB of memory unless they set a limit, or choose a later release."
-        ),
-        _ => {
-            let text = migrate_text(tree, environment, file, text)?;
-            let text = yaml_edit::set(file, &text, &[KEY], &json!(key_for(oldest)))?;
-            return Ok((text, oldest));
+        (current, _) => {
+            let mut text = migrate_text(tree, environment, file, text)?;
+            let migrated = yaml_edit::parse(file, &text)?.to_json();
+            let mut edits = format_3::edits(&migrated, current, oldest);
+            edits.push((KEY, json!(key_for(oldest))));
+            for (key, value) in edits {
+                text = yaml_edit::set(file, &text, &[key], &value)?;
+            }
+            let result = yaml_edit::parse(file, &text)?.to_json();
+            let Some(key) = key_after(oldest, schema(), &result) else {
+                return Ok((text, oldest));
+            };
+            format!(
+                "that release does not know the key `{key}`. Remove the key, so that its default \
+                 applies, or choose a later release."
+            )
         }
     };
     Err(EnvironmentError::Usage(refusal))

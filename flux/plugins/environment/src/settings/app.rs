@@ -98,7 +98,8 @@ pub struct App {
     #[change(Free)]
     pub registries: Vec<String>,
     /// Whether it uses the component `foundationdb`. It then runs only in the active region, and can
-    /// read and change the keys of all other apps. Defaults to `false`.
+    /// read and change the keys of all other clients. In a cloud, a second client therefore needs
+    /// `accepted_risks`. Defaults to `false`.
     #[serde(default)]
     #[change(Free)]
     pub database: bool,
@@ -179,6 +180,7 @@ pub struct Quota {
     /// Memory limit in GiB of each container that sets none. Defaults to 2.
     #[serde(default = "default_number::<2>")]
     #[schemars(range(min = 1), example = 4)]
+    #[schemars(extend("x-format" = 3))]
     #[change(Free)]
     pub container_memory_gib: u32,
 }

@@ -21,6 +21,7 @@ use super::oidc::Oidc;
 use super::profile::Profile;
 use super::region::{self, Region};
 use super::release::Release;
+use super::risk::Risk;
 use super::scope::Scope;
 use super::workload::{Database, ImageTags, KnownBug, Redundancy, Replicas};
 
@@ -263,12 +264,20 @@ pub struct Settings {
     #[schemars(extend("x-scope" = [Scope::InferaDb]))]
     #[change(Free)]
     pub replicas: Option<Replicas>,
-    /// Known bugs of InferaDB's images with which production may start. Defaults to none.
+    /// Known bugs of InferaDB's images that you accept. In a cloud, `bootstrap` needs all of them.
+    /// Defaults to none.
     #[serde(default)]
     #[schemars(extend("x-scope" = [Scope::InferaDb], "uniqueItems" = true))]
     #[schemars(example = ["denies-granted-access"])]
     #[change(Free)]
     pub accepted_bugs: Vec<KnownBug>,
+    /// Risks that you accept: production without a receiver of alerts, and several clients of one
+    /// FoundationDB. Defaults to none.
+    #[serde(default)]
+    #[schemars(extend("x-scope" = [Scope::Cloud], "x-format" = 4, "uniqueItems" = true))]
+    #[schemars(example = ["pages-nobody"])]
+    #[change(Free)]
+    pub accepted_risks: Vec<Risk>,
     /// FoundationDB.
     #[schemars(extend("x-scope" = [Scope::FoundationDb]))]
     #[change(Free)]
@@ -282,7 +291,7 @@ pub struct Settings {
     #[schemars(extend("propertyNames" = {"pattern": formats::NAME, "maxLength": 40}))]
     #[change(Free)]
     pub apps: BTreeMap<String, App>,
-    /// Who is told about alerts. Defaults to nobody.
+    /// Who is told about alerts. Production needs a receiver. Defaults to nobody.
     #[schemars(extend("x-scope" = [Scope::Monitoring]))]
     #[change(Ordered(Order::Secrets))]
     pub alerts: Option<Alerts>,

@@ -14,9 +14,9 @@ use serde::{Deserialize, Serialize};
 pub enum Profile {
     /// One cluster on Docker
     Dev,
-    /// The fewest nodes in a cloud, without a domain or backups
+    /// The fewest nodes in a cloud, without a domain or backups of FoundationDB
     Trial,
-    /// Like production with fewer nodes. It deploys the newest images
+    /// Like production with fewer nodes. It follows InferaDB's newest images
     Staging,
     /// Survives the loss of a zone, pages people, and requires signed images
     Production,

@@ -19,6 +19,11 @@ pub enum KnownBug {
     AllowsRevokedAccess,
 }
 
+impl KnownBug {
+    /// All of them.
+    pub const ALL: [Self; 2] = [Self::DeniesGrantedAccess, Self::AllowsRevokedAccess];
+}
+
 impl fmt::Display for KnownBug {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.serialize(f)

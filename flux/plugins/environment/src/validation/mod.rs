@@ -4,6 +4,7 @@
 mod apps;
 mod checks;
 mod components;
+mod memory;
 mod parse;
 
 pub(crate) use checks::{check_name, missing_keys, overlap};

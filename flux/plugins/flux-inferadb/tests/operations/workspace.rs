@@ -17,6 +17,10 @@ pub(crate) const PUBLIC_NAME: &str = "api.example.com";
 
 pub(crate) const ADMIN_TOKEN: &str = "planted-admin-credential";
 
+/// The option of `init` that InferaDB needs in a cloud.
+pub(crate) const ACCEPT_BUGS: &str =
+    "--set accepted_bugs=[denies-granted-access,allows-revoked-access]";
+
 /// A Terraform that follows files in `home`. `REGION.plan` has the pending changes, and
 /// `REGION.effect` runs during their apply.
 pub(crate) const TERRAFORM: &str = r#"#!/bin/sh -e

@@ -42,6 +42,9 @@ enum Kind {
   flux inferadb create app shop --env production --image ghcr.io/example/shop:1.0.0 --port 8080 \\
     --host example.com --host www.example.com
 
+  # Add a worker, which gets no requests
+  flux inferadb create app mailer --image ghcr.io/example/mailer:1.0.0 --secret SMTP_PASSWORD
+
   # Give an app a database and a secret
   flux inferadb create app shop --image ghcr.io/example/shop:1.0.0 --port 8000 --host example.com \\
     --postgres --secret SECRET_KEY")]

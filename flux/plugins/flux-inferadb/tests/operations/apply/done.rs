@@ -47,6 +47,14 @@ fn no_node_goes_while_the_operator_moves_data() {
     production.slow_down_operator("needsShrink");
     production.merge(&format!("{nodes}=9"));
     production.resize_database(12, 9, &[]);
+    let commits = production.commits();
+    production.workspace.write("home/sfo1.full", "70");
+    production
+        .apply("sfo1 --yes --accept-problems")
+        .exits(2)
+        .says("would fill 94% of the volumes on 9 nodes");
+    assert_eq!(production.commits(), commits);
+    production.workspace.write("home/sfo1.full", "60");
     for options in ["", "--accept-problems"] {
         production
             .apply(&format!("sfo1 --yes --timeout 3s {options}"))
@@ -151,6 +159,31 @@ fn the_standby_has_rolled_out_each_key_of_the_database_before_the_active_region_
         workspace.shell("rm home/fork.git/hooks/post-receive");
         production.apply("--yes").exits(0);
     }
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn a_volume_that_has_not_grown_stops_at_the_standby() {
+    let production = Production::new();
+    let workspace = &production.workspace;
+    let claims = |capacity: &str| {
+        let status = json!({
+            "capacity": { "storage": capacity },
+            "conditions": [{ "type": "ControllerResizeError", "message": "the limit is reached" }],
+        });
+        let spec = json!({ "resources": { "requests": { "storage": "1024Gi" } } });
+        json!([{ "metadata": { "name": "data" }, "spec": spec, "status": status }]).to_string()
+    };
+    workspace.write("home/claims", &claims("64Gi"));
+    workspace.write("home/sfo1.effect", "cp claims sfo1.persistentvolumeclaims");
+    production.change("update", 2);
+    production
+        .apply("--yes --timeout 3s")
+        .exits(1)
+        .says("its volume has 64Gi instead of 1024Gi: the limit is reached");
+    assert_eq!(production.applied(), "sfo1");
+    workspace.write("home/sfo1.persistentvolumeclaims", &claims("1Ti"));
+    production.apply("--yes").exits(0);
 }
 
 #[test]

@@ -332,7 +332,10 @@ fn each_cluster_still_reads_the_secrets_after_a_person_has_lost_access() {
     production
         .run("bootstrap production --only secrets --yes")
         .exits(0);
-    workspace.shell("git pull -q origin main");
+    workspace.shell(
+        "git pull -q origin main && GIT_COMMITTER_DATE=2020-01-01T00:00:00Z git commit -q --amend \
+         --no-edit && git push -qf origin main",
+    );
 
     production.merge(&format!("--secret-recipients {user},{joining}"));
     production
@@ -340,9 +343,14 @@ fn each_cluster_still_reads_the_secrets_after_a_person_has_lost_access() {
         .exits(0)
         .says(&format!("{leaving} can still decrypt"))
         .says("They are dns.");
+    let listed = production.run("secrets list production -o json").json();
+    assert_eq!(listed["secrets"][0]["changed"], "2020-01-01T00:00:00Z");
+    production.run("doctor").hides(&["SOPS_AGE_KEY_FILE"]);
     let readers = "git pull -q origin main; rm -r home/.config/sops
         for it in joining leaving nyc1 sfo1; do
           ! SOPS_AGE_KEY_FILE=~/$it.key ~/bin/sops -d secrets/production/dns.yaml >/dev/null || echo $it
         done";
     assert_eq!(workspace.shell(readers), "joining\nnyc1\nsfo1");
+    workspace.shell("install -D home/leaving.key home/.config/sops/age/keys.txt");
+    production.run("doctor").exits(1).says("SOPS_AGE_KEY_FILE");
 }

@@ -14,7 +14,7 @@ use test_server::{Request, Response, TlsServer};
 use test_support::{program, repository};
 
 use crate::fake_api::{self, FakeApi, Refusal};
-use crate::workspace::{PUBLIC_NAME, Run, TERRAFORM, Workspace, agent_repository};
+use crate::workspace::{ACCEPT_BUGS, PUBLIC_NAME, Run, TERRAFORM, Workspace, agent_repository};
 
 const AWS: [&str; 2] = [
     "--region us-east-1 --email a@example.com",
@@ -64,7 +64,10 @@ impl Production {
     /// `change` is a shell command that edits the second release. It has no single quotes.
     pub(super) fn with_second_release(change: &str) -> Self {
         let values = "--image-repository ghcr.io/example --require-signatures=false";
-        Self::install(change).init(AWS, &format!("{values} {}", agent_repository()))
+        Self::install(change).init(
+            AWS,
+            &format!("{values} {ACCEPT_BUGS} {}", agent_repository()),
+        )
     }
 
     /// Returns a production without InferaDB, whose apps are in `nyc1`, at `NAME.example.com`.
@@ -107,7 +110,8 @@ impl Production {
 
     /// Adds the environment, with the options of each region.
     pub(super) fn init(self, [first, second]: [&str; 2], options: &str) -> Self {
-        let values = "--domain example.com --allowed-client-cidrs 203.0.113.7/32";
+        let values = "--domain example.com --allowed-client-cidrs 203.0.113.7/32 \
+                      --set accepted_risks=[pages-nobody]";
         self.run(&format!("init production {first} {values} {options}"))
             .exits(0);
         self.run(&format!("init production {second}")).exits(0);
@@ -207,7 +211,8 @@ impl Production {
 /// image in `REGION.image`, FoundationDB in the version of `REGION.fdb`, a client with `REGION.libraries`,
 /// and a place for the baseline and the store's key. `REGION.database` replaces the FoundationDBCluster,
 /// `REGION.sample` adds to the log, and `REGION.servers` lists the addresses of the servers' nodes.
-/// `REGION.readyz` has the checks that fail, and `REGION.nodes` and `REGION.pods` replace those lists.
+/// `REGION.readyz` has the checks that fail, and files such as `REGION.nodes` replace those lists.
+/// `REGION.full` has the percentage to which the volume of each server is filled.
 struct Api {
     /// The path of the region's files, without an extension.
     files: PathBuf,
@@ -306,6 +311,19 @@ impl FakeApi for Api {
         };
         let item = json!({ "metadata": { "name": name }, "status": status });
         Some(vec![item])
+    }
+
+    fn exec(&self, _pod: &str, _container: &str, command: &[String]) -> Value {
+        assert_eq!(command.last().unwrap(), "status json");
+        let read = |name| fs::read_to_string(self.file(name)).unwrap_or_default();
+        let free = 100 - read("full").parse::<u64>().unwrap_or(10);
+        let role = json!({ "role": "storage", "kvstore_total_bytes": 100, "kvstore_available_bytes": free });
+        let process = |address: &str| (address.to_owned(), json!({ "roles": [role] }));
+        let processes: Value = read("servers").split_whitespace().map(process).collect();
+        let configuration = json!({ "redundancy_mode": "three_data_hall" });
+        let status =
+            json!({ "cluster": { "processes": processes, "configuration": configuration } });
+        json!({ "code": 0, "stdout": status.to_string(), "stderr": "" })
     }
 
     fn failing_checks(&self) -> Option<String> {

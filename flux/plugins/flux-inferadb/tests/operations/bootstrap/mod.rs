@@ -5,6 +5,7 @@ mod docker;
 mod first_steps;
 mod git;
 mod images;
+mod risks;
 
 use std::sync::Arc;
 
@@ -13,12 +14,14 @@ use provider_requests::account::Resource;
 use serde_json::{Value, json};
 
 use crate::fake_api::{self, FakeApi, Refusal};
-use crate::workspace::{Run, Workspace, agent_repository};
+use crate::workspace::{ACCEPT_BUGS, Run, Workspace, agent_repository};
 
 /// Returns a repository with the trial, whose cluster exists.
 fn trial() -> Workspace {
     let agent = agent_repository();
-    trial_with(&format!("--image-repository ghcr.io/example {agent}"))
+    trial_with(&format!(
+        "--image-repository ghcr.io/example {agent} {ACCEPT_BUGS}"
+    ))
 }
 
 /// Like [`trial`], with these options of `init` instead of those for InferaDB.

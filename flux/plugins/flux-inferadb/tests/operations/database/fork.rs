@@ -10,7 +10,7 @@ use test_support::repository;
 use super::cluster::Cluster;
 use crate::fake_api;
 use crate::question::Question;
-use crate::workspace::{PUBLIC_NAME, Workspace};
+use crate::workspace::{ACCEPT_BUGS, PUBLIC_NAME, Workspace};
 
 pub(super) const REGIONS: [&str; 3] = ["nyc1", "sfo1", "lon1"];
 
@@ -49,6 +49,9 @@ impl Fork {
             "init {environment} --account 111111111111 --set bucket_prefix=test \
              --git-url https://git.example/fork.git {options}"
         );
+        if !options.contains("--no-inferadb") {
+            init = format!("{init} {ACCEPT_BUGS}");
+        }
         if regions == 3 {
             init += " --region eu-west-2 --region-name lon1 --set regions.lon1.pod_cidr=10.130.0.0/16 \
                      --set regions.lon1.service_cidr=10.230.0.0/16 \

@@ -190,3 +190,19 @@ fn the_order_of_regions_changes_no_file() {
     let cluster = user.yaml("flux/clusters/qa-dub1/cluster.yaml");
     assert_eq!(cluster["secrets_region"], "eu-central-1");
 }
+
+#[test]
+fn each_region_of_production_has_encrypted_disks_and_room_for_the_database() {
+    let user = User::new();
+    let components = "--components foundationdb,tailscale";
+    user.init_for_apps("production", "digitalocean", components);
+    user.init("qa --region sfo3");
+    for region in ["fra1", "sfo1"] {
+        let root = user.read(&format!("terraform/environments/qa/{region}/main.tf"));
+        assert!(root.replace(' ', "").contains("disk_encryption=true"));
+    }
+    for size in ["s-2vcpu-4gb", "g-2vcpu-8gb", "medium"] {
+        let option = format!("qa --set regions.fra1.worker_pools.database.machine_type={size}");
+        user.refuses(&option, "at least 12 GiB");
+    }
+}

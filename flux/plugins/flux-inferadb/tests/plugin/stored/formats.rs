@@ -121,6 +121,27 @@ fn going_back_is_refused_for_a_key_that_the_release_does_not_know() {
 }
 
 #[test]
+fn an_upgrade_accepts_the_risks_that_the_environment_already_takes() {
+    let checkout = Checkout::of(3, INFERADB);
+    checkout.upgrade();
+    let values = checkout.values();
+    assert_eq!(
+        values["accepted_risks"],
+        json!(["pages-nobody", "shared-database"])
+    );
+    assert_eq!(values["accepted_bugs"].as_array().unwrap().len(), 2);
+
+    checkout.user.product.write(RELEASE_FORMAT, "3\n");
+    checkout.user.product.commit();
+    checkout.run(&format!("upgrade ENV --to {}", checkout.install()));
+    let values = checkout.values();
+    assert_eq!(
+        [&values["format"], &values["accepted_risks"]],
+        [&json!(3), &Value::Null]
+    );
+}
+
+#[test]
 fn only_upgrade_and_init_leave_format_1() {
     let checkout = Checkout::of(1, DEV);
     let file = checkout.file();

@@ -4,7 +4,6 @@
 
 mod backup;
 mod databases;
-mod known_bugs;
 mod pending;
 mod spaces_key;
 mod stand_in;
@@ -23,6 +22,7 @@ use provider_requests::Disruption;
 use crate::clients::dns::DnsArgs;
 use crate::clients::inventory::{Cluster, RepositoryArgs};
 use crate::clients::kubernetes::{Kubernetes, kinds};
+use crate::clients::process::blocking;
 use crate::deployment::{Deployment, Plans};
 use crate::health::external_hosts::Records;
 use crate::health::readiness;
@@ -39,8 +39,8 @@ use summary::{Outcome, Summary};
 
 /// Create an environment, from an empty account to a cluster that serves your apps.
 ///
-/// First checks the tools, credentials, quotas, Git token, images and DNS. Then shows
-/// the plan with the monthly cost, and asks. After an interruption, run the command again to
+/// First checks that the file accepts the environment's risks, and then the tools, credentials,
+/// quotas, Git token, images and DNS. Then shows the plan with the monthly cost, and asks. After an interruption, run the command again to
 /// resume. `bootstrap` never overwrites a secret. To change a running environment, use `apply`.
 ///
 /// `bootstrap` asks for the secrets that cannot be generated, or reads these variables:
@@ -132,6 +132,12 @@ impl BootstrapArgs {
 pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
     let (root, name) = (args.repository.root()?, &args.environment);
     let options = args.options();
+    if [Phase::Infrastructure, Phase::Flux]
+        .iter()
+        .any(|phase| options.phases.contains(phase))
+    {
+        check_risks(root.clone(), name.clone()).await?;
+    }
     let deployment = match Deployment::open(root.clone(), name).await {
         Ok(deployment) => deployment,
         Err(error) => return Err(prerequisites::complete(error, root, name, &options.phases).await),
@@ -186,6 +192,19 @@ pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
             Err(error.next(next))
         }
     }
+}
+
+/// Fails if the environment takes a risk that its file does not accept. That needs no program and no
+/// credential, so it comes first.
+async fn check_risks(root: PathBuf, name: String) -> Result<()> {
+    let next = format!("Nothing was changed. After the edit, run `flux inferadb init {name}`.");
+    let environment = blocking(move || Ok(Environment::open(&root, &name)?)).await?;
+    let risks = environment.settings().unaccepted_risks();
+    let lines: Vec<String> = risks.iter().map(ToString::to_string).collect();
+    if lines.is_empty() {
+        return Ok(());
+    }
+    Err(Error::new(format!("{}\n", lines.join("\n"))).next(next))
 }
 
 /// Says what a failed run leaves billed, and which commands continue.
@@ -323,8 +342,7 @@ async fn approve(summary: &Summary, is_approved: bool) -> Result<()> {
     prompt::confirm("Apply this plan?", is_approved).await
 }
 
-/// Repeats the test until it passes, and returns the last result. Production must also give right
-/// answers where the images are known not to.
+/// Repeats the test until it passes, and returns the last result.
 async fn smoke_test(
     args: &BootstrapArgs,
     deployment: &Deployment,
@@ -346,10 +364,5 @@ async fn smoke_test(
     }
     let target = Target::with_apps(cluster, &options).await?;
     let timeout = smoke::SETTLE_TIMEOUT.min(args.timeout);
-    let outcome = smoke::run_until_it_passes(&target, timeout).await?;
-    if outcome.failure().is_some() || !cluster.is_production() || !cluster.has_inferadb() {
-        return Ok(outcome);
-    }
-    let tried = Box::pin(known_bugs::try_once(deployment, cluster, &target)).await?;
-    Ok(tried.unwrap_or(outcome))
+    smoke::run_until_it_passes(&target, timeout).await
 }

@@ -58,6 +58,11 @@ pub(crate) async fn run(args: &InitArgs) -> Result<Status> {
     for warning in environment.pending_warnings().into_iter().chain(removals) {
         print_warning(&warning);
     }
+    if previous.is_new() {
+        for risk in environment.settings().unaccepted_risks() {
+            print_warning(&format!("{risk} Until then, `bootstrap` refuses."));
+        }
+    }
     if added.is_some() && fails_over_by_hand(&environment) {
         print_warning(
             "this home's DNS has no health checks, so your apps get requests only in the active \

@@ -18,9 +18,6 @@ const MAX_EVALUATIONS: usize = 10;
 /// The gateway allows a client 50 requests a second on average.
 const PAUSE: Duration = Duration::from_millis(20);
 
-pub(super) const ALL: [KnownBug; 2] =
-    [KnownBug::DeniesGrantedAccess, KnownBug::AllowsRevokedAccess];
-
 /// Fails if the engine has the bug, unless that is accepted.
 pub(super) async fn check(
     session: &Session<'_>,

@@ -103,7 +103,7 @@ async fn run_checks(
             && checks.run(allow, session.allow()).await
             && checks.run(deny, session.deny()).await;
         if let Some(accepted) = accepted_bugs.filter(|_| serves) {
-            for bug in known_bugs::ALL {
+            for bug in KnownBug::ALL {
                 let check = known_bugs::check(&session, bug, accepted.contains(&bug));
                 checks.run(&bug.to_string(), check).await;
             }

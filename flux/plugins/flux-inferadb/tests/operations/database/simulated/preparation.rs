@@ -102,30 +102,9 @@ fn status_lists_what_a_failover_would_lack() {
 }
 
 #[test]
-fn known_bugs_stop_the_bootstrap_of_production_but_no_recovery() {
+fn known_bugs_stop_no_recovery() {
     let world = World::replicating(2);
     world.fork.services.inject(Fault::ReadsFirstBatch);
-    let mut bootstrap = world.fork.command("bootstrap production nyc1 --only smoke");
-    Run::of(bootstrap.env_remove("GIT_PASSWORD"))
-        .exits(1)
-        .says("✗ allows-revoked-access");
     world.set_running(NYC1, false);
     world.run(PROMOTE).exits(0);
-}
-
-#[test]
-fn bootstrap_tries_the_known_bugs_until_they_have_passed_with_the_same_settings() {
-    let world = World::new(2);
-    let bootstrap = || {
-        let mut bootstrap = world.fork.command("bootstrap production nyc1 --only smoke");
-        Run::of(bootstrap.env_remove("GIT_PASSWORD")).exits(0)
-    };
-    bootstrap().says("allows-revoked-access");
-    bootstrap().hides(&["allows-revoked-access"]);
-    let workspace = &world.fork.workspace;
-    workspace
-        .run("init production --set accepted_bugs=[denies-granted-access]")
-        .exits(0);
-    workspace.shell("git commit -qam Accept && git push -q origin main");
-    bootstrap().says("allows-revoked-access");
 }

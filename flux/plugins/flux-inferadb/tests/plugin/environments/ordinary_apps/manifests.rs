@@ -122,3 +122,32 @@ fn each_app_has_its_own_bucket_for_backups() {
         assert!(one != other && root.contains(one) && root.contains(other));
     }
 }
+
+#[test]
+#[ignore = "needs kustomize, schemas"]
+fn a_worker_needs_no_host() {
+    let user = shop("");
+    let create = "create app mailer --image ghcr.io/acme/mailer:1.0.0";
+    for option in [
+        "--port 80",
+        "--host a.example.com",
+        "--canary",
+        "--health /up",
+    ] {
+        assert_eq!(user.run(&format!("{create} {option}")).code, 2, "{option}");
+    }
+    user.succeeds(&format!("{create} --secret SMTP_PASSWORD"));
+    user.validates();
+    // The offline commands also take the name of an environment.
+    let objects = user.objects("qa");
+    let has = |kind| {
+        objects
+            .of_kind(kind)
+            .iter()
+            .any(|object| object["metadata"]["namespace"] == "mailer")
+    };
+    assert_eq!(
+        ["Deployment", "Service", "HTTPRoute"].map(has),
+        [true, false, false]
+    );
+}

@@ -83,3 +83,17 @@ fn removing_a_canary_must_leave_pods() {
     user.edit(deployment, "spec:\n", "spec:\n  replicas: 2\n");
     user.succeeds("plan qa --offline --base HEAD^");
 }
+
+#[test]
+#[ignore = "needs kustomize"]
+fn a_plan_ends_with_the_data_that_it_loses() {
+    let user = shop("--postgres");
+    user.repo.commit();
+    user.init("qa --set apps.shop=null");
+    let report = user.run("plan qa --offline --base HEAD").out;
+    let last = report.lines().last().unwrap();
+    assert!(
+        last.contains("lose the data of") && last.contains("shop/postgres"),
+        "{report}"
+    );
+}
