@@ -301,10 +301,11 @@ impl FakeApi for Api {
                 let libraries = fs::read_to_string(self.file("libraries")).unwrap_or_default();
                 let copy = |version| json!({ "name": format!("fdb-library-{version}") });
                 let copies: Vec<Value> = libraries.split_whitespace().map(copy).collect();
+                let running = json!({ "name": "foundationdb", "state": { "running": {} } });
                 return Some(vec![json!({
                     "metadata": { "name": "fdb-status" },
                     "spec": { "initContainers": copies },
-                    "status": { "phase": "Running" },
+                    "status": { "phase": "Running", "containerStatuses": [running] },
                 })]);
             }
             _ => return None,

@@ -33,9 +33,10 @@ fn a_region_gets_its_release_only_after_its_terraform() {
         .exits(2)
         .says("the release 9.9.9 is not installed");
     let upgrade = format!("upgrade production --to {second} --exit-code");
+    let problems = r#"[{ "kind": "Other", "summary": "Log in", "detail": "" }]"#;
     for (broken, content, message) in [
         ("provider/version", "0.0.1", "another version"),
-        ("provider/account.error", "error: Log in", "Log in"),
+        ("provider/account.problems", problems, "Log in"),
     ] {
         let file = workspace.write(broken, content);
         production.run(&upgrade).exits(2).says(message);

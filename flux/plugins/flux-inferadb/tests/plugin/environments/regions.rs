@@ -194,7 +194,7 @@ fn the_order_of_regions_changes_no_file() {
 #[test]
 fn each_region_of_production_has_encrypted_disks_and_room_for_the_database() {
     let user = User::new();
-    let components = "--components foundationdb,tailscale";
+    let components = "--components monitoring,rate-limits,foundationdb,tailscale";
     user.init_for_apps("production", "digitalocean", components);
     user.init("qa --region sfo3");
     for region in ["fra1", "sfo1"] {
