@@ -4,6 +4,7 @@ mod change;
 mod env_file;
 mod export;
 mod import;
+mod issued;
 mod list;
 mod rotate;
 mod set;

@@ -112,3 +112,17 @@ fn a_plan_leaves_nothing_in_the_repository() {
     }
     assert!(git_folder() == before);
 }
+
+#[test]
+#[ignore = "needs kustomize"]
+fn a_plan_ends_with_the_data_that_it_loses() {
+    let user = shop("--postgres");
+    user.repo.commit();
+    user.init("qa --set apps.shop=null");
+    let report = user.run("plan qa --offline --base HEAD").out;
+    let last = report.lines().last().unwrap();
+    assert!(
+        last.contains("lose the data of") && last.contains("shop/postgres"),
+        "{report}"
+    );
+}
