@@ -111,6 +111,7 @@ kube-state-metrics:
     kube_node_status_condition: [node, condition, status]
     kube_pod_info: [namespace, pod, pod_ip, node]
     kube_secret_info: [namespace, secret]
+    kube_service_spec_type: [namespace, service, type]
     kube_statefulset_replicas: [namespace, statefulset]
     kube_statefulset_status_replicas_ready: [namespace, statefulset]
 kubelet:
@@ -189,7 +190,10 @@ flux-operator:
   source: controlplaneio-fluxcd/flux-operator, internal/reporter/metrics.go
   scraped_by: PodMonitor flux-system/flux-operator
   gauges:
+    flux_instance_info: [kind, exported_namespace, name, ready, reason, suspended]
     flux_resource_info: [kind, exported_namespace, name, ready, reason, suspended, revision]
+    flux_resourceset_info: [kind, exported_namespace, name, ready, reason, suspended]
+    flux_resourcesetinputprovider_info: [kind, exported_namespace, name, ready, reason, suspended]
 flagger:
   version: v1.44.0
   source: fluxcd/flagger, pkg/metrics/recorder.go
@@ -232,21 +236,48 @@ alloy:
   target_labels: [node]
   counters:
     audit_break_glass_requests_total: []
+    loki_write_batch_retries_total: []
     loki_write_dropped_entries_total: [reason]
+    loki_write_sent_entries_total: []
+loki:
+  version: v3.7.6
+  source: grafana/loki, pkg/ingester/metrics.go and pkg/storage/stores/shipper/indexshipper/uploads/metrics.go
+  scraped_by: PodMonitor monitoring/loki
+  counters:
+    loki_ingester_chunks_flush_failures_total: []
+    loki_ingester_wal_disk_full_failures_total: []
+    loki_tsdb_shipper_tables_upload_operation_total: [status]
+tempo:
+  version: v2.10.8
+  source: grafana/tempo, modules/ingester/flush.go
+  scraped_by: PodMonitor monitoring/tempo
+  counters:
+    tempo_ingester_failed_flushes_total: []
+cluster-autoscaler:
+  version: v1.36.1
+  source: kubernetes/autoscaler, cluster-autoscaler/metrics/metrics.go
+  scraped_by: PodMonitor cluster-autoscaler/cluster-autoscaler
+  counters:
+    cluster_autoscaler_failed_scale_ups_total: [reason]
+  gauges:
+    cluster_autoscaler_unschedulable_pods_count: [type]
 thanos:
   version: v0.42.4
-  source: thanos-io/thanos, cmd/thanos/compact.go and examples/alerts/alerts.yaml
+  source: thanos-io/thanos, cmd/thanos/compact.go, pkg/query/endpointset.go and examples/alerts/alerts.yaml
   scraped_by: PodMonitor monitoring/thanos
   counters:
     thanos_objstore_bucket_operation_failures_total: []
   gauges:
     thanos_compact_halted: []
+    thanos_store_nodes_grpc_connections: [ip_port]
 prometheus:
   version: v3.14.0
   scraped_by: value prometheus
   job: monitoring-prometheus
   counters:
     prometheus_rule_evaluation_failures_total: [rule_group]
+    prometheus_tsdb_compactions_failed_total: []
+    prometheus_tsdb_wal_writes_failed_total: []
   gauges:
     prometheus_config_last_reload_successful: []
 alertmanager:

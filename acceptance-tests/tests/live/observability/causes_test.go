@@ -53,3 +53,18 @@ func TestOnlyNewRefusalsPage(t *testing.T) {
 		}},
 	})
 }
+
+func TestEachKindOfFluxOperatorAlerts(t *testing.T) {
+	replay(t, "FluxResourceNotReady", map[string]timeline{
+		"instance":       {1, []string{`flux_instance_info = 1`}},
+		"set":            {1, []string{`flux_resourceset_info = 1`}},
+		"input provider": {1, []string{`flux_resourcesetinputprovider_info = 1`}},
+	})
+}
+
+func TestEachWriteOfLokiAlerts(t *testing.T) {
+	replay(t, "LogsNotStored", map[string]timeline{
+		"index":  {1, []string{`loki_tsdb_shipper_tables_upload_operation_total{status="failure"} = 0.02`}},
+		"volume": {1, []string{`loki_ingester_wal_disk_full_failures_total = 1`}},
+	})
+}

@@ -25,7 +25,7 @@ spec:
         app.kubernetes.io/part-of: inferadb
     spec:
       automountServiceAccountToken: false
-      priorityClassName: service
+      priorityClassName: auxiliary
       securityContext:
         runAsNonRoot: true
         runAsUser: 4059

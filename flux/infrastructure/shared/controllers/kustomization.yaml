@@ -1,4 +1,4 @@
-# What staging and production run in addition to base/controllers: ../README.md
+# What each cluster on a cloud runs in addition to base/controllers: ../README.md
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

@@ -4,7 +4,8 @@ resources:
   - ../../base/controllers
   - ../../base/controllers/external-secrets
   - ../../base/controllers/kubelet-serving-cert-approver
-  - ../../shared/controllers/admission-policies
+components:
+  - ../../shared/controllers
 # The trial's pools are fixed, so it leaves out these parts of the cloud's component.
 patches:
   - target:

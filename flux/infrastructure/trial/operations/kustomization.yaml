@@ -12,3 +12,11 @@ patches:
       metadata:
         name: any
       $patch: delete
+  - target:
+      name: cluster-autoscaler
+    patch: |
+      apiVersion: v1
+      kind: Any
+      metadata:
+        name: any
+      $patch: delete

@@ -24,9 +24,37 @@ spec:
             severity: warning
           annotations:
             summary: Alloy drops {{ $value | humanize }} log lines a second ({{ $labels.reason }}).
-            description: Loki is down or refuses them.
+            description: Loki refuses them. Run `kubectl -n monitoring logs statefulset/loki`.
             dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
-            runbook_url: ${RUNBOOKS_URL}/monitoring-down.md
+            runbook_url: ${RUNBOOKS_URL}/monitoring-down.md#repair-a-store
+        - alert: LogsDelayed
+          expr: |
+            sum by (node) (rate(loki_write_batch_retries_total[10m])) > 0
+            unless sum by (node) (rate(loki_write_sent_entries_total[10m])) > 0
+          for: 10m
+          labels:
+            severity: warning
+          annotations:
+            summary: Loki takes no logs from {{ $labels.node }}.
+            description: The lines wait on the node until their files are rotated. Run `kubectl -n monitoring logs statefulset/loki`.
+            dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
+            runbook_url: ${RUNBOOKS_URL}/monitoring-down.md#repair-a-store
+        # Loki accepts lines while it cannot store them, so Alloy notices nothing.
+        - alert: LogsNotStored
+          expr: |
+            max by (pod) (
+              rate(loki_ingester_chunks_flush_failures_total[15m]) > 0
+              or rate(loki_tsdb_shipper_tables_upload_operation_total{status="failure"}[15m]) > 0
+              or rate(loki_ingester_wal_disk_full_failures_total[15m]) > 0
+            )
+          for: 20m
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $labels.pod }} cannot write to its bucket or its volume."
+            description: It keeps the lines in memory until that is full. Run `kubectl -n monitoring logs statefulset/loki`.
+            dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
+            runbook_url: ${RUNBOOKS_URL}/monitoring-down.md#repair-a-store
         # Alloy creates the counter with the first request, and deletes it 15 minutes after the last.
         - alert: BreakGlassAccessUsed
           expr: sum(audit_break_glass_requests_total) > 0

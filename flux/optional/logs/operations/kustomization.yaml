@@ -7,11 +7,4 @@ resources:
   - loki
 patches:
   - path: bucket.yaml
-configMapGenerator:
-  - name: grafana-datasources
-    namespace: monitoring
-    behavior: merge
-    files:
-      - logs-datasource.yaml
-    options:
-      disableNameSuffixHash: true
+  - path: datasource.yaml

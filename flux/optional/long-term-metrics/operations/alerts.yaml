@@ -16,7 +16,7 @@ spec:
             summary: "{{ $labels.pod }} cannot use the bucket for metrics."
             description: Check its role and the bucket.
             dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
-            runbook_url: ${RUNBOOKS_URL}/monitoring-down.md
+            runbook_url: ${RUNBOOKS_URL}/monitoring-down.md#repair-a-store
         - alert: ThanosCompactorHalted
           expr: max by (pod) (thanos_compact_halted) == 1
           for: 15m
@@ -26,4 +26,4 @@ spec:
             summary: "{{ $labels.pod }} has halted."
             description: Queries of old metrics get slower. Read its log.
             dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
-            runbook_url: ${RUNBOOKS_URL}/monitoring-down.md
+            runbook_url: ${RUNBOOKS_URL}/monitoring-down.md#repair-a-store

@@ -20,7 +20,7 @@ spec:
     spec:
       serviceAccountName: thanos
       automountServiceAccountToken: false
-      priorityClassName: infrastructure
+      priorityClassName: background
       securityContext: { runAsNonRoot: true, runAsUser: 1001, runAsGroup: 1001, fsGroup: 1001 }
       containers:
         - name: thanos

@@ -18,7 +18,7 @@ spec:
     spec:
       serviceAccountName: thanos
       automountServiceAccountToken: false
-      priorityClassName: infrastructure
+      priorityClassName: background
       securityContext: { runAsNonRoot: true, runAsUser: 1001, runAsGroup: 1001, fsGroup: 1001 }
       containers:
         - name: thanos
@@ -29,6 +29,7 @@ spec:
             - --chunk-pool-size=512MB
             - --data-dir=/data
             - --objstore.config=$(OBJSTORE_CONFIG)
+          env: [] # the home can add variables
           envFrom:
             - configMapRef: { name: thanos }
           volumeMounts:

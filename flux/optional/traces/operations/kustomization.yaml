@@ -2,14 +2,8 @@
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:
+  - alerts.yaml
   - tempo
 patches:
   - path: bucket.yaml
-configMapGenerator:
-  - name: grafana-datasources
-    namespace: monitoring
-    behavior: merge
-    files:
-      - traces-datasource.yaml
-    options:
-      disableNameSuffixHash: true
+  - path: datasource.yaml

@@ -198,9 +198,18 @@ KubernetesAPIDown:
 LatencyNotMeasured:
   fires: envoy_cluster_upstream_rq_time_bucket{le="200.0"} = absent
   silent: envoy_cluster_upstream_rq_time_bucket = absent
+LogsDelayed:
+  fires: loki_write_batch_retries_total = 0.02; loki_write_sent_entries_total = 0
+  silent: loki_write_batch_retries_total = 0.02 # a rate limit
 LogsDropped:
   fires: loki_write_dropped_entries_total = 5
   silent: loki_write_dropped_entries_total = 5 for 2m
+LogsNotStored:
+  fires: loki_ingester_chunks_flush_failures_total = 0.1
+  silent: loki_ingester_chunks_flush_failures_total = 0.1 for 2m
+MetricsNotStored:
+  fires: prometheus_tsdb_compactions_failed_total = 0.02
+  silent: prometheus_tsdb_compactions_failed_total = 0.02 for 2m
 NamespaceCostSpike:
   fires: container_cpu_allocation = 4
   silent: container_cpu_allocation = 1.4
@@ -216,6 +225,9 @@ NodeNotReady:
 NodeUnderPressure:
   fires: kube_node_status_condition{condition="DiskPressure"} = 1
   silent: kube_node_status_condition{condition="DiskPressure"} = 1 for 5m
+NodesNotAdded:
+  fires: cluster_autoscaler_failed_scale_ups_total = 0.03 for 1m; cluster_autoscaler_unschedulable_pods_count = 2
+  silent: cluster_autoscaler_failed_scale_ups_total = 0.03 for 1m; cluster_autoscaler_unschedulable_pods_count = 2 for 5m
 NotificationsFailing:
   fires: alertmanager_notifications_failed_total = 0.01
   silent: alertmanager_notifications_failed_total = 0
@@ -249,6 +261,9 @@ RateLimitsNotEnforced:
 RegionGateNotOpen:
   fires: region_gate_open = 0
   silent: region_gate_open = absent for 5m
+RegionMetricsMissing:
+  fires: thanos_store_nodes_grpc_connections{ip_port=~".+sfo1.+"} = absent
+  silent: thanos_store_nodes_grpc_connections{ip_port=~".+nyc1.+"} = absent
 RequestsRefused:
   fires: envoy_http_downstream_rq_xx{envoy_response_code_class="4"} = 100; envoy_cluster_upstream_rq{envoy_cluster_name=~".+inferadb-engine.+", envoy_response_code="200"} = 0.1
   silent: envoy_http_downstream_rq_xx{envoy_response_code_class="4"} = 500 # a scanner
@@ -291,6 +306,9 @@ ThanosBucketFailing:
 ThanosCompactorHalted:
   fires: thanos_compact_halted = 1
   silent: thanos_compact_halted = 0
+TracesNotStored:
+  fires: tempo_ingester_failed_flushes_total = 0.01
+  silent: tempo_ingester_failed_flushes_total = 0.01 for 2m
 VolumeFilling:
   fires: kubelet_volume_stats_available_bytes = 9e8
   silent: kubelet_volume_stats_available_bytes = 1.1e9

@@ -58,10 +58,19 @@ spec:
         disableMutation: true # with its default role, the pod on each worker can change every Node
     helmTester:
       enabled: false
-  # The chart keeps the default capabilities, which the policy restricted-capabilities only allows for the pods on the nodes.
   postRenderers:
     - kustomize:
         patches:
+          # The chart adds a monitor for each container, if the definition exists at that moment. The component `monitoring` has ours.
+          - target:
+              kind: ServiceMonitor
+            patch: |
+              apiVersion: monitoring.coreos.com/v1
+              kind: ServiceMonitor
+              metadata:
+                name: all
+              $patch: delete
+          # The chart keeps the default capabilities, which the policy restricted-capabilities only allows for the pods on the nodes.
           - target:
               kind: Deployment
               name: ebs-csi-controller

@@ -7,8 +7,19 @@ spec:
   values:
     loki:
       storage:
-        s3:
-          endpoint: ${BUCKET_HOST}
+        # Loki's own S3 client sends a SHA-256 checksum with each upload, which Spaces does not know.
+        use_thanos_objstore: true
+        s3: null
+        object_store:
+          type: s3
+          s3:
+            endpoint: ${BUCKET_HOST}
+            region: ${BUCKET_REGION}
+            send_content_md5: true
     singleBinary:
-      extraEnvFrom:
-        - secretRef: { name: loki-key }
+      extraEnv:
+        - { name: AWS_SHARED_CREDENTIALS_FILE, value: /var/run/key/credentials }
+      extraVolumeMounts:
+        - { name: key, mountPath: /var/run/key, readOnly: true }
+      extraVolumes:
+        - { name: key, secret: { secretName: loki-credentials } }

@@ -1,20 +1,28 @@
-# Each key reaches one bucket. The clients of S3 read these names, also for Spaces.
+# The key of the bucket, as a file. The S3 client reads that file for each request, so a renewed key needs no restart (minio-go,
+# pkg/credentials/file_aws_credentials.go).
 apiVersion: external-secrets.io/v1
 kind: ExternalSecret
 metadata:
-  name: tempo-key
+  name: tempo-credentials
   namespace: monitoring
 spec:
   refreshInterval: 5m
   secretStoreRef:
     kind: ClusterSecretStore
     name: ${SECRET_STORE}
+  target:
+    template:
+      data:
+        credentials: |
+          [default]
+          aws_access_key_id = {{ .id }}
+          aws_secret_access_key = {{ .secret }}
   data:
-    - secretKey: AWS_ACCESS_KEY_ID
+    - secretKey: id
       remoteRef:
         key: bucket-${REGION}-tempo
         property: id
-    - secretKey: AWS_SECRET_ACCESS_KEY
+    - secretKey: secret
       remoteRef:
         key: bucket-${REGION}-tempo
         property: secret

@@ -23,6 +23,14 @@ description: InferaDB's services.
 apiVersion: scheduling.k8s.io/v1
 kind: PriorityClass
 metadata:
+  name: auxiliary
+value: 1000
+preemptionPolicy: Never
+description: Collectors and caches, which neither evict an app nor make room for one.
+---
+apiVersion: scheduling.k8s.io/v1
+kind: PriorityClass
+metadata:
   name: background
 value: -5 # the cluster autoscaler adds no nodes for pods below -10
 preemptionPolicy: Never

@@ -1,6 +1,6 @@
 # Root on a node has the tokens of its pods. These controllers can make themselves admins, so they stay off the workers
 # (docs/architecture-decisions/security.md).
-# Those that only staging and production have say so in their own files.
+# Those of optional components say so in their own files.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

@@ -23,7 +23,7 @@ spec:
   driftDetection:
     mode: enabled
   values:
-    priorityClassName: infrastructure
+    priorityClassName: background
     resources:
       requests: { cpu: 50m, memory: 192Mi }
       limits: { memory: 1Gi } # each bundled data source is a process
@@ -57,5 +57,15 @@ spec:
             options: { path: /var/lib/grafana/dashboards/inferadb }
     dashboardsConfigMaps:
       inferadb: grafana-dashboards
-    extraConfigmapMounts:
-      - { name: datasources, configMap: grafana-datasources, mountPath: /etc/grafana/provisioning/datasources, readOnly: true }
+    # Grafana reads these files only when it starts. The chart restarts it when they change.
+    datasources:
+      metrics.yaml:
+        apiVersion: 1
+        datasources:
+          - name: Metrics
+            uid: metrics
+            type: prometheus
+            access: proxy
+            url: http://thanos-fleet.monitoring:10902
+            isDefault: true
+            jsonData: { prometheusType: Thanos, timeInterval: 30s }

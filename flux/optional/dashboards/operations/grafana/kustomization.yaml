@@ -5,14 +5,6 @@ resources:
   - helmrelease.yaml
   - network-policies.yaml
 configMapGenerator:
-  - name: grafana-datasources
-    namespace: monitoring
-    files:
-      - datasources.yaml
-    options:
-      disableNameSuffixHash: true
-      annotations:
-        kustomize.toolkit.fluxcd.io/substitute: disabled
   - name: grafana-dashboards
     namespace: monitoring
     files:

@@ -17,7 +17,7 @@ spec:
         app.kubernetes.io/part-of: thanos
     spec:
       automountServiceAccountToken: false
-      priorityClassName: infrastructure
+      priorityClassName: background
       securityContext: { runAsNonRoot: true, runAsUser: 1001, runAsGroup: 1001, fsGroup: 1001 }
       containers:
         - name: thanos
@@ -26,6 +26,7 @@ spec:
             - query
             - --query.replica-label=prometheus_replica
             - --query.auto-downsampling
+            - --query.conn-metric.label=ip_port # for the alert RegionMetricsMissing
             - --store.response-timeout=20s
             - --endpoint=thanos-query.monitoring.svc.cluster.local:10901
           ports:

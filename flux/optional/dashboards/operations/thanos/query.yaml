@@ -17,7 +17,7 @@ spec:
         app.kubernetes.io/part-of: thanos
     spec:
       automountServiceAccountToken: false
-      priorityClassName: infrastructure
+      priorityClassName: background
       securityContext: { runAsNonRoot: true, runAsUser: 1001, runAsGroup: 1001, fsGroup: 1001 }
       containers:
         - name: thanos

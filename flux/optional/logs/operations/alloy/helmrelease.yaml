@@ -32,7 +32,7 @@ spec:
     service: { enabled: false }
     serviceAccount: { automountServiceAccountToken: false }
     controller:
-      priorityClassName: infrastructure
+      priorityClassName: auxiliary
       tolerations:
         - operator: Exists
       volumes:

@@ -30,12 +30,19 @@ spec:
       commonConfig: { replication_factor: 1 }
       compactor: { retention_enabled: true }
       structuredConfig:
+        ingester:
+          wal:
+            replay_memory_ceiling: 1GB # the default is above the container's limit, so each start could be killed
         limits_config:
           retention_period: "${LOGS_RETENTION}"
           deletion_mode: disabled # or whoever reaches Loki could erase the audit log
+          max_line_size_truncate: true # or it drops large audit events. The user and the object come first in a line
+    memberlist:
+      service:
+        publishNotReadyAddresses: true # Loki exits if it cannot find itself, and a replay can take minutes
     singleBinary:
       replicas: 1
-      priorityClassName: infrastructure
+      priorityClassName: auxiliary
       resources:
         requests: { cpu: 100m, memory: 512Mi }
         limits: { memory: 2Gi }

@@ -62,3 +62,16 @@ spec:
             description: It keeps the old one until it restarts. Read its log.
             dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
             runbook_url: ${RUNBOOKS_URL}/monitoring-down.md
+        - alert: MetricsNotStored
+          expr: |
+            max by (pod) (
+              rate(prometheus_tsdb_wal_writes_failed_total[15m]) > 0 or rate(prometheus_tsdb_compactions_failed_total[15m]) > 0
+            )
+          for: 20m
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $labels.pod }} cannot write to its volume."
+            description: Run `kubectl -n monitoring logs statefulset/prometheus-monitoring`.
+            dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
+            runbook_url: ${RUNBOOKS_URL}/monitoring-down.md#repair-a-store

@@ -75,9 +75,15 @@ spec:
             description: Enlarge the claim.
             dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
             runbook_url: ${RUNBOOKS_URL}/workloads.md
+        # flux-operator has a metric for each of its own kinds.
+        - record: flux:objects:group
+          expr: |
+            group by (kind, exported_namespace, name, ready, suspended) (
+              flux_resource_info or flux_instance_info or flux_resourceset_info or flux_resourcesetinputprovider_info
+            )
         # A failing object is `Unknown` during each retry.
         - alert: FluxResourceNotReady
-          expr: max by (kind, exported_namespace, name) (flux_resource_info{ready!="True", suspended="False"})
+          expr: max by (kind, exported_namespace, name) (flux:objects:group{ready!="True", suspended="False"})
           for: 30m
           labels:
             severity: warning
@@ -99,7 +105,7 @@ spec:
             dashboard_url: http://localhost:3000/d/flux?var-cluster=${CLUSTER_NAME}
             runbook_url: ${RUNBOOKS_URL}/workloads.md
         - alert: FluxResourceSuspended
-          expr: max by (kind, exported_namespace, name) (flux_resource_info{suspended="True"})
+          expr: max by (kind, exported_namespace, name) (flux:objects:group{suspended="True"})
           for: 4h
           labels:
             severity: warning

@@ -2,5 +2,4 @@ apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:
   - path: control-plane.yaml
-  - path: on-control-plane.yaml
   - path: preemptions.yaml

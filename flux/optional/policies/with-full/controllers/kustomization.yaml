@@ -35,4 +35,3 @@ patches:
                 labelSelector:
                   matchLabels:
                     app.kubernetes.io/component: admission-controller
-  - path: on-control-plane.yaml

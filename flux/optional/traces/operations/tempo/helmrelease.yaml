@@ -23,7 +23,7 @@ spec:
   driftDetection:
     mode: enabled
   values:
-    priorityClassName: infrastructure
+    priorityClassName: background
     serviceAccount:
       name: tempo
       automountServiceAccountToken: false

@@ -91,7 +91,7 @@ pub(super) fn instance(
         let last = "    - helm-controller\n";
         text = text.replacen(last, &format!("{last}    - notification-controller\n"), 1);
     }
-    if settings.profile.is_full() {
+    if settings.profile.is_on_cloud() {
         text += ON_CONTROL_PLANE;
     }
     if let Some(certificates) = &settings.ca_certificates {

@@ -25,6 +25,10 @@ cluster:
             - group: authentication.k8s.io
               resources: [tokenreviews]
             - group: external-secrets.io
+        # Definitions, without their content. Flux sends each of them every hour, and some have hundreds of kilobytes.
+        - level: Metadata
+          resources:
+            - group: apiextensions.k8s.io
         # Reads by control-plane components and kubelets.
         - level: None
           users: ["system:kube-scheduler", "system:kube-controller-manager", "system:apiserver"]

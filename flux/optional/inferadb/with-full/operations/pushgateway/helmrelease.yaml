@@ -24,7 +24,7 @@ spec:
     mode: enabled
   values:
     nameOverride: pushgateway
-    priorityClassName: infrastructure
+    priorityClassName: auxiliary
     automountServiceAccountToken: false
     resources:
       requests: { cpu: 10m, memory: 32Mi }

@@ -25,7 +25,7 @@ spec:
     mode: enabled
   values:
     nameOverride: node-exporter
-    priorityClassName: infrastructure
+    priorityClassName: auxiliary
     # On the host network, it could read the instance metadata. Without it, these collectors would describe the pod.
     hostNetwork: false
     hostPID: false

@@ -27,7 +27,7 @@ const fn marks(component: Component) -> &'static [&'static str] {
         Component::Dashboards => &["grafana", "thanos-query"],
         Component::Logs => &["loki", "alloy"],
         Component::Traces => &["tempo"],
-        Component::LongTermMetrics => &["thanos-compactor", "thanos-key"],
+        Component::LongTermMetrics => &["thanos-compactor", "thanos-credentials"],
         Component::NetworkFlows => &["hubble"],
         Component::Costs => &["opencost"],
         Component::Canaries => &["flagger", "Canary", "MetricTemplate"],

@@ -1,24 +1,5 @@
-# Each key reaches one bucket. The clients of S3 read these names, also for Spaces.
-apiVersion: external-secrets.io/v1
-kind: ExternalSecret
-metadata:
-  name: thanos-key
-  namespace: monitoring
-spec:
-  refreshInterval: 5m
-  secretStoreRef:
-    kind: ClusterSecretStore
-    name: ${SECRET_STORE}
-  data:
-    - secretKey: AWS_ACCESS_KEY_ID
-      remoteRef:
-        key: bucket-${REGION}-thanos
-        property: id
-    - secretKey: AWS_SECRET_ACCESS_KEY
-      remoteRef:
-        key: bucket-${REGION}-thanos
-        property: secret
----
+# The key of the bucket, as a file. The S3 client reads that file for each request, so a renewed key needs no restart (minio-go,
+# pkg/credentials/file_aws_credentials.go).
 apiVersion: external-secrets.io/v1
 kind: ExternalSecret
 metadata:
