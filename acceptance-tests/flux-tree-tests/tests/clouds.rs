@@ -151,7 +151,7 @@ fn without_zones_replicas_spread_over_nodes_and_one_is_drained_at_a_time() {
         "triple"
     );
     assert!(!database.to_string().contains("data_hall"));
-    for class in ["log", "stateless"] {
+    for (class, guards) in [("log", 1), ("stateless", 0)] {
         let budget = find(
             &objects,
             cluster,
@@ -160,7 +160,7 @@ fn without_zones_replicas_spread_over_nodes_and_one_is_drained_at_a_time() {
         );
         assert_eq!(
             budget["spec"]["minAvailable"],
-            database["processCounts"][class].as_u64().unwrap() - 1
+            database["processCounts"][class].as_u64().unwrap() + guards - 1
         );
     }
 }

@@ -50,7 +50,10 @@ fn a_drain_takes_one_process_of_each_class() {
             let guards =
                 deployments.filter(|spec| selects(budget, &spec["template"]["metadata"]["labels"]));
             let guards: u64 = guards.map(|spec| spec["replicas"].as_u64().unwrap()).sum();
-            assert_eq!(guards, u64::from(class == "storage"), "{cluster}: {class}");
+            let mut candidates = list(&database["spec"]["coordinatorSelection"]);
+            let can_coordinate = candidates.any(|candidate| candidate["processClass"] == *class);
+            assert_eq!(can_coordinate, class != "stateless", "{cluster}: {class}");
+            assert_eq!(guards, u64::from(can_coordinate), "{cluster}: {class}");
             assert_eq!(
                 budget["spec"]["minAvailable"],
                 nodes + guards - 1,

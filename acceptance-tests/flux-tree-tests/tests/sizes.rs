@@ -119,7 +119,7 @@ fn each_size_has_the_processes_that_fit_its_database_nodes() {
             .iter()
             .find(|object| object["metadata"]["name"] == "fdb-log")
             .unwrap();
-        assert_eq!(budget["spec"]["minAvailable"], nodes - 1, "{case}");
+        assert_eq!(budget["spec"]["minAvailable"], nodes, "{case}");
         // The monthly restore test holds one copy of a full database.
         let copies = if mode == "double" { 2 } else { 3 };
         let size = |name: &str| quantity(&settings["data"][name]);

@@ -8,6 +8,11 @@ spec:
     storage: ${FDB_NODES}
     log: ${FDB_NODES}
     stateless: ${FDB_NODES}
+  # A drain evicts the storage server last, so it should be the coordinator. The log process stays a candidate: the operator removes no
+  # coordinator, so on the fewest nodes it could otherwise never replace a storage server (docs/architecture-decisions/database.md).
+  coordinatorSelection:
+    - { processClass: storage, priority: 2 }
+    - { processClass: log, priority: 1 }
   processes:
     general:
       volumeClaimTemplate:

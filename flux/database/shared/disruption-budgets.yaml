@@ -17,11 +17,10 @@ metadata:
   name: fdb-log
   namespace: inferadb
 spec:
-  minAvailable: ${FDB_NODES_AVAILABLE}
+  minAvailable: ${FDB_NODES} # of the log processes and their guard
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
-      foundationdb.org/fdb-cluster-name: inferadb-fdb
       foundationdb.org/fdb-process-class: log
 ---
 apiVersion: policy/v1

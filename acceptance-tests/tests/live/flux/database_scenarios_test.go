@@ -236,16 +236,15 @@ func (d databaseScenario) testReplacement() {
 	d.awaitSuccessors([]object{damaged})
 }
 
-// testDrains drains each database node, as an upgrade of Talos does.
+// testDrains drains each database node, as an upgrade of Talos does. Only the budgets hold back the next drain.
 func (d databaseScenario) testDrains() {
-	for _, node := range d.cluster.list("Node") {
-		if servers := d.cluster.serversOn(node); len(servers) > 0 {
-			d.kubectl(nil, "drain", node.name(), "--delete-emptydir-data", fmt.Sprint("--timeout=", *patience))
-			d.kubectl(nil, "uncordon", node.name())
-			d.awaitSuccessors(servers)
-			d.awaitDatabase()
-		}
+	servers := d.cluster.servers()
+	for _, node := range slices.DeleteFunc(d.cluster.list("Node"), func(node object) bool { return len(d.cluster.serversOn(node)) == 0 }) {
+		d.kubectl(nil, "drain", node.name(), "--delete-emptydir-data", fmt.Sprint("--timeout=", *patience))
+		d.kubectl(nil, "uncordon", node.name())
 	}
+	d.awaitSuccessors(servers)
+	d.awaitDatabase()
 }
 
 func (d databaseScenario) testRotation() {

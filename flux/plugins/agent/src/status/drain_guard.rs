@@ -1,5 +1,5 @@
 //! Decides whether a database node may go down. `fdb-status` serves the decision, and the readiness
-//! probe of `fdb-drain-guard` reads it.
+//! probes of `fdb-drain-guard` and `fdb-log-drain-guard` read it.
 //!
 //! A status only describes the processes that ran when it was read. Every start of a process has
 //! its own interface, so the cluster controller's list of interfaces shows each stop and restart.
@@ -34,11 +34,20 @@ pub(super) struct Processes {
     time: Duration,
 }
 
+/// The processes of one node that may stop.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Evictable {
+    Nothing,
+    /// All coordinators answer, but the data is not replicated yet.
+    Log,
+    Node,
+}
+
 #[derive(Default)]
 struct Observations {
     newest: Option<Processes>,
-    /// The processes just before the newest status, and whether that status allows a drain.
-    status: Option<(Processes, bool)>,
+    /// The processes just before the newest status, and what that status allows.
+    status: Option<(Processes, Evictable)>,
 }
 
 #[derive(Clone, Default)]
@@ -61,8 +70,8 @@ impl DrainGuard {
     }
 
     /// Records a status that was requested after `processes` were listed.
-    pub(super) fn record_status(&self, processes: Option<Processes>, allows_drain: bool) {
-        self.lock().status = processes.map(|processes| (processes, allows_drain));
+    pub(super) fn record_status(&self, processes: Option<Processes>, evictable: Evictable) {
+        self.lock().status = processes.map(|processes| (processes, evictable));
     }
 
     /// Returns whether a process has stopped or started since the newest status.
@@ -73,9 +82,9 @@ impl DrainGuard {
     }
 
     /// Returns [`ALLOWED`], or the reason to wait.
-    pub(super) fn page(&self, now: Duration) -> &'static str {
+    pub(super) fn page(&self, now: Duration, wanted: Evictable) -> &'static str {
         let Observations { newest, status } = &*self.lock();
-        let (Some(newest), Some((known, allows_drain))) = (newest, status) else {
+        let (Some(newest), Some((known, evictable))) = (newest, status) else {
             return "the database has no status yet";
         };
         if now.saturating_sub(newest.time) > MAX_LIST_AGE
@@ -84,8 +93,10 @@ impl DrainGuard {
             "the status of the database is out of date"
         } else if newest.interfaces != known.interfaces {
             "a process has stopped or started since the last status"
-        } else if *allows_drain {
+        } else if *evictable >= wanted {
             ALLOWED
+        } else if *evictable == Evictable::Nothing {
+            "the database or a coordinator does not answer"
         } else {
             "the database is not fully replicated"
         }

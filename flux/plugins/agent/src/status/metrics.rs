@@ -9,6 +9,7 @@ use std::time::Duration;
 use inferadb_agent_protocol::{Key, Values};
 use serde_json::Value as Json;
 
+use super::drain_guard::Evictable;
 use crate::http::Metric;
 
 const MAX_STORAGE_LAG_SECONDS: f64 = 10.0;
@@ -99,13 +100,15 @@ impl Metrics {
 }
 
 impl Sample<'_> {
-    /// Returns whether a database node may go down.
-    pub(super) fn allows_drain(&self) -> bool {
+    pub(super) fn evictable(&self) -> Evictable {
         let (client, cluster) = (&self.status["client"], &self.status["cluster"]);
         let mut coordinators = members(&client["coordinators"]["coordinators"]);
-        let is_whole = client["database_status"]["available"] == true
-            && cluster["recovery_state"]["name"] == "fully_recovered"
-            && coordinators.all(|it| it["reachable"] == true);
+        if client["database_status"]["available"] != true
+            || !coordinators.all(|coordinator| coordinator["reachable"] == true)
+        {
+            return Evictable::Nothing;
+        }
+        let is_recovered = cluster["recovery_state"]["name"] == "fully_recovered";
         // The data counts as healthy for a minute after a storage server has stopped.
         let roles = members(&cluster["processes"]).flat_map(|process| members(&process["roles"]));
         let running = roles.filter(|role| role["role"] == "storage").count();
@@ -113,7 +116,12 @@ impl Sample<'_> {
         // A storage server that has just returned counts as a replica before it has caught up.
         let lag = cluster["qos"]["worst_data_lag_storage_server"]["seconds"].as_f64();
         let has_caught_up = lag.is_some_and(|lag| lag < MAX_STORAGE_LAG_SECONDS);
-        is_whole && cluster["data"]["state"]["healthy"] == true && has_all_servers && has_caught_up
+        let is_healthy = cluster["data"]["state"]["healthy"] == true;
+        if is_recovered && is_healthy && has_all_servers && has_caught_up {
+            Evictable::Node
+        } else {
+            Evictable::Log
+        }
     }
 
     pub(crate) fn metrics(&self) -> Vec<Metric> {
@@ -173,7 +181,7 @@ impl Sample<'_> {
             has_probe("commit_seconds"),
         );
         if is_available {
-            add_data(&mut metrics, cluster, self.allows_drain());
+            add_data(&mut metrics, cluster, self.evictable() == Evictable::Node);
             add_copies(&mut metrics, &cluster["layers"]);
             self.add_keys(&mut metrics);
         }

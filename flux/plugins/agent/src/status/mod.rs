@@ -5,6 +5,7 @@
 //! | `/database` | what clients would find, for the gate |
 //! | `/cluster-file` | the cluster file, for standbys |
 //! | `/drain` | whether a database node may go down, for the drain guard |
+//! | `/drain/log` | whether a log process, which can be a coordinator, may stop |
 //! | `/metrics` | the status of the database. The operator has none of backups and replication |
 //! | `/live` | nothing. It fails once the client library has hung for two minutes |
 //!
@@ -28,7 +29,7 @@ use crate::database::Database;
 use crate::fencing::epochs::Epochs;
 use crate::fencing::heartbeat::{Health, Heartbeat};
 use crate::http::{exposition, serve};
-use drain_guard::DrainGuard;
+use drain_guard::{DrainGuard, Evictable};
 use metrics::Sample;
 
 const PAUSE: Duration = Duration::from_secs(1);
@@ -86,7 +87,8 @@ impl Pages {
         match path {
             "/database" => serde_json::to_string(&self.health.availability(now)?).ok(),
             "/cluster-file" => std::fs::read_to_string(&self.cluster_file).ok(),
-            "/drain" => Some(self.drain_guard.page(now).to_owned()),
+            "/drain" => Some(self.drain_guard.page(now, Evictable::Node).to_owned()),
+            "/drain/log" => Some(self.drain_guard.page(now, Evictable::Log).to_owned()),
             "/metrics" => self.metrics.lock().ok()?.clone(),
             "/live" => (!self.health.hangs(now)).then(String::new),
             _ => None,
@@ -110,7 +112,7 @@ impl Pages {
             now: self.host.now(),
         };
         self.drain_guard
-            .record_status(processes, sample.allows_drain());
+            .record_status(processes, sample.evictable());
         let metrics = sample.metrics();
         let page = exposition(&metrics)?;
         *self.metrics.lock().unwrap_or_else(PoisonError::into_inner) = Some(page);

@@ -178,6 +178,7 @@ async fn drains_wait_unless_a_recent_status_allows_them() {
     ] {
         let (pod, _, server) = export(state).await;
         pod.fails(&guard(&server), "drains wait").await;
+        pod.fails(&(guard(&server) + "/log"), "drains wait").await;
     }
 }
 
@@ -201,6 +202,8 @@ async fn drains_wait_for_a_storage_server_whose_absence_the_data_does_not_show_y
     }
     pages.sample(pod.database("nyc1")).await.unwrap();
     pod.fails(&guard(&server), "not fully replicated").await;
+    // That server's node may be the one that is drained.
+    pod.succeeds(&(guard(&server) + "/log")).await;
 }
 
 /// The test's thread blocks, as it would in a call of the client library.
