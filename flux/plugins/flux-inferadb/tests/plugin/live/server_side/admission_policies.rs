@@ -176,6 +176,7 @@ fn assert_database_keeps_its_layout(api: &Api, database: &Value) {
             "cannot change",
         ),
         (annotation, "128GB", "not a quantity"),
+        (annotation, "9Gi", "cannot shrink"),
     ] {
         wait_until("the policy refuses the change", || {
             match change(pointer, value) {
@@ -185,6 +186,18 @@ fn assert_database_keeps_its_layout(api: &Api, database: &Value) {
         });
     }
     change(annotation, "1Ti").unwrap();
+
+    // A class can have its own template.
+    let general = &database["spec"]["processes"]["general"]["volumeClaimTemplate"];
+    let with_own_claim = |size: &str| {
+        let mut claim = general.clone();
+        claim["metadata"]["annotations"][VOLUME_SIZE] = json!(size);
+        let mut changed = database.clone();
+        changed["spec"]["processes"]["storage"] = json!({"volumeClaimTemplate": claim});
+        api.apply(&changed, "&dryRun=All")
+    };
+    assert!(with_own_claim("9Gi").unwrap_err().contains("cannot shrink"));
+    with_own_claim("1Ti").unwrap();
 }
 
 #[test]
