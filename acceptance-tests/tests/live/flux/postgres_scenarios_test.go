@@ -20,6 +20,7 @@ type postgresScenario struct {
 	guide guide
 	host  *cluster // which has the nodes' processes
 	nodes map[string]*realNode
+	inUse *string // the Cluster, which a restore changes
 }
 
 func (p postgresScenario) test(t *testing.T) {
@@ -57,7 +58,7 @@ func (p postgresScenario) test(t *testing.T) {
 }
 
 func (p postgresScenario) database() object {
-	return p.cluster.get(postgresKind, "shop", "postgres")
+	return p.cluster.get(postgresKind, "shop", *p.inUse)
 }
 
 func (p postgresScenario) primary() object {
@@ -65,7 +66,7 @@ func (p postgresScenario) primary() object {
 }
 
 func (p postgresScenario) sql(query string) (string, error) {
-	output, err := p.tryKubectl(nil, "-n", "shop", "exec", "service/postgres-rw", "-c", "postgres", "--", "psql", "-At", "-d", "app", "-c", query)
+	output, err := p.tryKubectl(nil, "-n", "shop", "exec", "service/"+*p.inUse+"-rw", "-c", "postgres", "--", "psql", "-At", "-d", "app", "-c", query)
 	return strings.TrimSpace(output), err
 }
 
@@ -105,7 +106,8 @@ func (p postgresScenario) awaitBackup(after time.Time) {
 		cmd.Dir = p.root
 		output, _ := cmd.Output() // without Talos, it has a problem
 		status := as[object](json.RawMessage(output)).list("clusters")[0]
-		until, err := time.Parse(time.RFC3339, append(status.list("postgres"), nil)[0].text("restorableUntil"))
+		databases := slices.DeleteFunc(status.list("postgres"), func(database object) bool { return database.text("name") != "shop/"+*p.inUse })
+		until, err := time.Parse(time.RFC3339, append(databases, nil)[0].text("restorableUntil"))
 		return expect(err == nil && until.After(after), "%v", pick(status, "postgres", "problems"))
 	})
 }
@@ -201,22 +203,28 @@ func (p postgresScenario) testRestore() {
 	p.awaitWrite()
 	p.guide.follow(p.T, steps[0])
 	p.awaitBackup(target.Add(3 * time.Second))
-	steps[1][1] = strings.Replace(steps[1][1], "2027-01-04T09:30:00Z", target.Format(time.RFC3339), 1)
-	p.guide.follow(p.T, steps[1:3]...)
-	deleted := time.Now()
-	p.eventually("the restored database is ready", func() error {
-		return expect(p.database().number("status", "readyInstances") > 0, "%v", pick(p.database().at("status"), "phase", "phaseReason"))
-	})
-	p.guide.follow(p.T, steps[3:]...)
-	p.awaitBackup(deleted)
+	steps[2][1] = strings.Replace(steps[2][1], "2027-01-04T09:30:00Z", target.Format(time.RFC3339), 1)
+	// The test has no schemas for `validate`.
+	steps[3][1] = strings.Replace(steps[3][1], "$ flux inferadb validate\n", "", 1)
+	p.guide.follow(p.T, steps[1:5]...)
+	if lost := p.lost(p.notes()); len(lost) > 0 {
+		p.Fatalf("the running database has lost %d writes before the switch", len(lost))
+	}
+	switching := time.Now()
+	p.guide.follow(p.T, steps[5])
+	p.kubectl(nil, "-n", "shop", "rollout", "status", "deployment/shop", "--timeout=5m")
+	p.awaitRequests(15 * time.Second) // the old pods end
+	switched := time.Now()
+	*p.inUse = "postgres-v2"
+	p.awaitBackup(switched)
 
 	// A write is acknowledged up to three seconds after its commit.
-	isUndone := func(n note) bool { return n.time.After(target.Add(3*time.Second)) && n.time.Before(deleted) }
+	isUndone := func(n note) bool { return n.time.After(target.Add(3*time.Second)) && n.time.Before(switching) }
 	undone := slices.DeleteFunc(p.notes(), func(n note) bool { return !isUndone(n) })
 	if count := len(undone); count == 0 || len(p.lost(undone)) != count {
 		p.Errorf("expected that the restore has undone all %d later writes", count)
 	}
 	p.mutex.Lock()
 	defer p.mutex.Unlock()
-	p.acknowledged = slices.DeleteFunc(p.acknowledged, func(n note) bool { return n.time.After(target) && n.time.Before(deleted) })
+	p.acknowledged = slices.DeleteFunc(p.acknowledged, func(n note) bool { return n.time.After(target) && n.time.Before(switched) })
 }

@@ -77,7 +77,7 @@ func TestPostgres(t *testing.T) {
 	c.startHelmController()
 	c.awaitReady("")
 	s := newScenario(t, root, c.path("kubeconfig"), nodeAddress+":30443", "")
-	postgresScenario{s, &writer{host: shopHost}, g, c, nodes}.test(t)
+	postgresScenario{s, &writer{host: shopHost}, g, c, nodes, new("postgres")}.test(t)
 }
 
 // postgresImages returns the images of the suite `traffic`, and those of the database and the app, with their makers' paths and users.

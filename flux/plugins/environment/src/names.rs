@@ -20,6 +20,8 @@ pub const DNS_CHECKED: &str = "inferadb.com/dns-checked";
 pub const APP_SECRET: &str = "env";
 /// The name of an app's PostgreSQL `Cluster`, and so of its service account.
 pub(crate) const POSTGRES: &str = "postgres";
+/// The names of the Clusters that can use an app's bucket. Each restore adds one.
+pub(crate) const POSTGRES_CLUSTERS: &str = "postgres(-v[0-9]+)?";
 /// The file in a cluster's folder with the ConfigMap `cluster-settings`.
 pub const CLUSTER_SETTINGS: &str = "cluster-settings.yaml";
 /// The file in a cluster's folder that adds the role's values to that ConfigMap.

@@ -3,3 +3,4 @@ kind: Component
 resources:
   - network-policies.yaml
   - object-store.yaml
+  - service-account.yaml

@@ -13,7 +13,7 @@ use super::secrets::SecretFiles;
 use crate::error::Result;
 use crate::names::{
     ABSENT_IN, DATABASE_CLIENT_LABEL, DATABASE_LAYER, DNS_CHECKED, EXTERNAL_HOST, HTTP_ISSUER,
-    POSTGRES,
+    POSTGRES_CLUSTERS,
 };
 use crate::settings::{App, Home, listener_of, name_for};
 use crate::yaml_edit;
@@ -143,7 +143,8 @@ fn bucket_token(layers: &Layers<'_>) -> Option<Json> {
         }
     };
     let volume = json!({ "op": "add", "path": "/spec/projectedVolumeTemplate", "value": { "sources": sources } });
-    let target = json!({ "group": "postgresql.cnpg.io", "kind": "Cluster", "name": POSTGRES });
+    let target =
+        json!({ "group": "postgresql.cnpg.io", "kind": "Cluster", "name": POSTGRES_CLUSTERS });
     Some(json!({ "target": target, "patch": yaml::emit(&json!([volume])) }))
 }
 

@@ -4,6 +4,7 @@
 mod operators;
 mod pods;
 mod policies;
+mod postgres;
 mod quota;
 mod scheduling;
 mod traffic;
@@ -42,6 +43,7 @@ pub(super) fn find_obstacles<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
             obstacles.extend(app.forbidden_kinds());
             obstacles.extend(pods::obstacles(&app));
             obstacles.extend(policies::obstacles(&app));
+            obstacles.extend(postgres::obstacles(&app));
             obstacles.extend(traffic::obstacles(&app));
             obstacles.extend(scheduling::obstacles(&app));
             obstacles.extend(quota::obstacles(&app));
@@ -188,7 +190,7 @@ fn allows(role: &Json, group: &str, kind: &str) -> bool {
     })
 }
 
-fn items(list: &Json) -> impl Iterator<Item = &Json> {
+pub(super) fn items(list: &Json) -> impl Iterator<Item = &Json> {
     list.as_array().into_iter().flatten()
 }
 
@@ -197,7 +199,7 @@ fn containers(pod: &Json) -> impl Iterator<Item = &Json> {
 }
 
 /// Returns the template of a workload's pods, and the start of the paths of its fields.
-fn pod_template(object: &Json) -> Option<(&Json, &'static str)> {
+pub(super) fn pod_template(object: &Json) -> Option<(&Json, &'static str)> {
     let templates = [
         (&object["spec"]["template"], "spec.template."),
         (

@@ -4,7 +4,6 @@ use inferadb_fleet::checks::Subject;
 use serde_json::Value as Json;
 
 use super::{App, Obstacle, items};
-use crate::names::POSTGRES;
 
 /// As in `flux/optional/apps/controllers/admission-policies.yaml`.
 const BYPASS: &str = "inferadb.com/bypass-allow-list";
@@ -59,9 +58,6 @@ fn problem(app: &App<'_, '_>, object: &Json) -> Option<(&'static str, String)> {
             ("roleRef", message)
         }
         "HelmRelease" if app.is_tenant() => return release_problem(app, object),
-        "Cluster" if object["apiVersion"] == "postgresql.cnpg.io/v1" && app.is_tenant() => {
-            return database_problem(app, object);
-        }
         "ExternalSecret" if spec["secretStoreRef"]["kind"] == "ClusterSecretStore" => {
             let name = spec["secretStoreRef"]["name"].as_str()?;
             let own = format!("apps-{}", app.name);
@@ -123,30 +119,4 @@ fn release_problem(app: &App<'_, '_>, release: &Json) -> Option<(&'static str, S
         "spec",
         format!("the cluster refuses a chart from `{namespace}`. {advice}"),
     ))
-}
-
-fn database_problem(app: &App<'_, '_>, cluster: &Json) -> Option<(&'static str, String)> {
-    let mut policies = app.in_namespace("CiliumNetworkPolicy");
-    if !policies.any(|it| it.object.name() == POSTGRES) {
-        let message = format!(
-            "no network policy lets the operator manage this database. Set `apps.{}.postgres`.",
-            app.name
-        );
-        return Some(("kind", message));
-    }
-    let mut plugins = items(&cluster["spec"]["plugins"]);
-    let has_backups = plugins.any(|it| it["parameters"]["barmanObjectName"] == "backups");
-    if has_backups
-        && app
-            .in_namespace("ObjectStore")
-            .all(|it| it.object.name() != "backups")
-    {
-        let message = "this environment has no bucket for backups. Remove `spec.plugins`, and the ScheduledBackup.";
-        return Some(("spec.plugins", message.to_owned()));
-    }
-    (has_backups && cluster["metadata"]["name"] != POSTGRES).then(|| {
-        let message =
-            format!("only the Cluster `{POSTGRES}` can use the app's bucket. Give it that name.");
-        ("metadata.name", message)
-    })
 }

@@ -18,7 +18,7 @@ spec:
           annotations:
             summary: The last backup of PostgreSQL in {{ $labels.namespace }} has failed.
             description: Read the error of the newest Backup, and start another one.
-            dashboard_url: http://localhost:3000/d/apps?var-cluster=${CLUSTER_NAME}
+            dashboard_url: ${DASHBOARD_URL/UID/apps}
             runbook_url: ${RUNBOOKS_URL}/postgres.md#repair-the-backups
         # Also without the plugin, which then reports nothing.
         - alert: PostgresBackupOld
@@ -32,7 +32,7 @@ spec:
           annotations:
             summary: PostgreSQL in {{ $labels.namespace }} has no backup from the last 26 hours.
             description: Check that its Cluster has the plugin and a ScheduledBackup.
-            dashboard_url: http://localhost:3000/d/apps?var-cluster=${CLUSTER_NAME}
+            dashboard_url: ${DASHBOARD_URL/UID/apps}
             runbook_url: ${RUNBOOKS_URL}/postgres.md#repair-the-backups
         - alert: PostgresArchivingStalled
           expr: |
@@ -47,5 +47,5 @@ spec:
           annotations:
             summary: PostgreSQL in {{ $labels.namespace }} cannot archive {{ $value | humanize }} WAL files.
             description: A restore would lack the newest writes, and the volume fills up.
-            dashboard_url: http://localhost:3000/d/apps?var-cluster=${CLUSTER_NAME}
+            dashboard_url: ${DASHBOARD_URL/UID/apps}
             runbook_url: ${RUNBOOKS_URL}/postgres.md#repair-the-backups

@@ -8,6 +8,7 @@ use crate::environments::user::User;
 
 const LAST_BACKUP: &str = "barman_cloud_cloudnative_pg_io_last_available_backup_timestamp";
 const LAST_FAILURE: &str = "barman_cloud_cloudnative_pg_io_last_failed_backup_timestamp";
+const STUCK: &str = "PostgresStandbyStuck";
 
 /// Each series has a name, further labels and values. `alert` is the only one that fires in `minute`.
 fn case(name: &str, inputs: &[(&str, &str, &str)], minute: u32, alert: Option<&str>) -> Value {
@@ -15,7 +16,12 @@ fn case(name: &str, inputs: &[(&str, &str, &str)], minute: u32, alert: Option<&s
         series(name, &format!(r#"namespace="shop", {labels}"#), values)
     });
     let firing = alert.iter().map(|alert| {
-        let labels = format!(r#"{{alertname="{alert}", namespace="shop", severity="critical"}}"#);
+        let severity = if *alert == STUCK {
+            "warning"
+        } else {
+            "critical"
+        };
+        let labels = format!(r#"{{alertname="{alert}", namespace="shop", severity="{severity}"}}"#);
         json!({ "labels": labels, "value": 1 })
     });
     json!({
@@ -103,11 +109,33 @@ fn databases() -> Vec<Value> {
     ]
 }
 
+fn standbys() -> Vec<Value> {
+    let pod = r#"pod="postgres-1""#;
+    let slot = |in_recovery, active, bytes| {
+        let slot = r#"pod="postgres-1", slot_name="_cnpg_postgres_2""#;
+        [
+            ("cnpg_pg_replication_in_recovery", pod, in_recovery),
+            ("cnpg_pg_replication_slots_active", slot, active),
+            ("cnpg_pg_replication_slots_pg_wal_lsn_diff", slot, bytes),
+        ]
+    };
+    let lag = [("cnpg_pg_replication_lag", pod, "0+60x60")];
+    vec![
+        case("streaming", &slot("0x60", "1x60", "1000x60"), 30, None),
+        case("a drain", &slot("0x60", "1x20 0x40", "0x60"), 30, None),
+        case("a standby's copy", &slot("1x60", "0x60", "0x60"), 30, None),
+        case("gone", &slot("0x60", "0x60", "0x60"), 30, Some(STUCK)),
+        case("slow", &slot("0x60", "1x60", "2e9x60"), 30, Some(STUCK)),
+        case("no replay", &lag, 30, Some(STUCK)),
+    ]
+}
+
 #[test]
 #[ignore = "needs kustomize, promtool"]
 fn a_risk_to_the_data_of_an_app_pages() {
-    let cases = [volumes_and_jobs(), databases()].concat();
-    assert_rules(&shop("--postgres"), &["apps", "postgres"], &cases);
+    let cases = [volumes_and_jobs(), databases(), standbys()].concat();
+    let files = ["apps", "postgres", "postgres-standbys"];
+    assert_rules(&shop("--postgres"), &files, &cases);
 }
 
 /// An app can export a series with any name, and with any label but `namespace`.

@@ -3,6 +3,7 @@
 mod alerts;
 mod findings;
 mod manifests;
+mod postgres;
 mod pull_requests;
 
 use super::user::User;

@@ -7,7 +7,7 @@ const POSTGRES: &str = "apps/qa/shop/postgres.yaml";
 
 /// Commits the files, and returns the output of the failed check.
 #[track_caller]
-fn failed_check(user: &User) -> String {
+pub(super) fn failed_check(user: &User) -> String {
     user.repo.commit();
     let ran = user.run("plan qa --offline --base HEAD^");
     assert_eq!(ran.code, 1, "{ran:?}");

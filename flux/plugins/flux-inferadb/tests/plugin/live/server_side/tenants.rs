@@ -67,6 +67,30 @@ fn install(api: &Api, objects: &[Value]) {
     api.patch(&format!("{path}/status"), &status).unwrap();
 }
 
+fn assert_archive_keeps_one_history(api: &Api, database: &Value) {
+    api.apply(database, "").unwrap();
+    let image = |tag: &str| json!(format!("registry.example:5000/postgresql:{tag}@sha256:17"));
+    let catalog = json!({"major": 19});
+    for (field, value, refusal) in [
+        ("imageName", image("19.1"), Some("major version")),
+        ("imageCatalogRef", catalog, Some("major version")),
+        (
+            "bootstrap",
+            json!({"recovery": {"source": "a"}}),
+            Some("restore"),
+        ),
+        ("imageName", image("18.9-standard"), None),
+    ] {
+        let mut changed = database.clone();
+        changed["spec"][field] = value;
+        if let Some(refusal) = refusal {
+            assert_refused(api, &changed, &format!("{refusal} needs a new serverName"));
+            changed["spec"]["plugins"][0]["parameters"]["serverName"] = json!("new");
+        }
+        api.apply(&changed, "&dryRun=All").unwrap();
+    }
+}
+
 /// The server loads policies and roles in the background.
 fn assert_refused(api: &Api, object: &Value, reason: &str) {
     wait_until(&format!("{} is refused", name(object)), || {
@@ -96,6 +120,8 @@ fn an_app_stays_in_its_place() {
     let admission = Cluster::named("prod-nyc1", &clusters).pod_security();
     let server = ApiServer::start(&admission, &Definitions::used_by(&clusters));
     install(&server.api, &objects.0);
+
+    assert_archive_keeps_one_history(&server.api, objects.get("Cluster", "postgres"));
 
     let attacks = attacks();
     let deployment = objects.get("Deployment", "shop");
