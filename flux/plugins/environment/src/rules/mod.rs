@@ -3,6 +3,7 @@
 mod active_regions;
 mod apps;
 mod generated_files;
+mod monitors;
 mod secret_files;
 
 use inferadb_fleet::GuardedSetting;
@@ -37,6 +38,13 @@ pub static RULES: &[Rule] = &[
         requirement: "Files that `flux inferadb init` generates match `environments/ENVIRONMENT.yaml`",
         is_strict: false,
         check: generated_files::find_stale,
+    },
+    Rule {
+        id: "monitor",
+        requirement: "The network policies let the Prometheus of `monitoring` reach each port that a \
+             PodMonitor or a ServiceMonitor names",
+        is_strict: false,
+        check: monitors::find_blocked_ports,
     },
     Rule {
         id: "secret-file",

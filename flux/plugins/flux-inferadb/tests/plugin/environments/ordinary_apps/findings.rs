@@ -136,3 +136,22 @@ fn the_entry_of_an_app_raises_its_quota() {
     user.init("qa --set apps.shop.quota.storage_gib=16384");
     user.validates();
 }
+
+#[test]
+#[ignore = "needs kustomize, charts, schemas"]
+fn prometheus_must_reach_the_port_of_each_monitor() {
+    let user = shop("");
+    user.add_manifests(
+        "shop",
+        "monitors.yaml",
+        include_str!("testdata/monitors.yaml"),
+    );
+    let findings = user.validate().out;
+    let findings = findings.lines().filter(|line| line.contains(" monitor: "));
+    let findings: Vec<&str> = findings.collect();
+    assert_eq!(findings.len(), 3, "{findings:#?}");
+    for name in ["blocked-pod", "blocked-port", "blocked-target"] {
+        let is_about = |line: &&str| line.contains(name) && line.contains("Deployment `exporter`");
+        assert!(findings.iter().any(is_about), "{findings:#?}");
+    }
+}
