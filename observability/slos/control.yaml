@@ -13,15 +13,15 @@ spec:
       sli:
         events:
           errorQuery: |-
-            sum(sum_over_time(service:errors:rate2m{service="control"}[{{.window}}]))
+            sum(sum_over_time(service:errors:rate2m{service="control", namespace!~"${APP_NAMES}"}[{{.window}}]))
           totalQuery: |-
-            sum(sum_over_time(service:requests:rate2m{service="control"}[{{.window}}])) > 0
+            sum(sum_over_time(service:requests:rate2m{service="control", namespace!~"${APP_NAMES}"}[{{.window}}])) > 0
       alerting:
         name: ControlAvailabilityBudgetBurn
         annotations:
           summary: "{{ $value | humanizePercentage }} of the requests to control fail."
           description: At this rate, the error budget does not last 30 days.
-          dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
+          dashboard_url: ${DASHBOARD_URL/UID/services}
           runbook_url: ${RUNBOOKS_URL}/service-errors.md
         pageAlert:
           labels: { severity: critical, incident: serving }

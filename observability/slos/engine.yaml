@@ -13,15 +13,15 @@ spec:
       sli:
         events:
           errorQuery: |-
-            sum(sum_over_time(service:errors:rate2m{service="engine"}[{{.window}}]))
+            sum(sum_over_time(service:errors:rate2m{service="engine", namespace!~"${APP_NAMES}"}[{{.window}}]))
           totalQuery: |-
-            sum(sum_over_time(service:requests:rate2m{service="engine"}[{{.window}}])) > 0
+            sum(sum_over_time(service:requests:rate2m{service="engine", namespace!~"${APP_NAMES}"}[{{.window}}])) > 0
       alerting:
         name: EngineAvailabilityBudgetBurn
         annotations:
           summary: "{{ $value | humanizePercentage }} of the requests to the engine fail."
           description: At this rate, the error budget does not last 30 days.
-          dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
+          dashboard_url: ${DASHBOARD_URL/UID/services}
           runbook_url: ${RUNBOOKS_URL}/service-errors.md
         pageAlert:
           labels: { severity: critical, incident: serving }
@@ -33,16 +33,16 @@ spec:
       sli:
         events:
           errorQuery: |-
-            sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="+Inf"}[{{.window}}]))
-            - sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="200.0"}[{{.window}}]))
+            sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="+Inf", namespace!~"${APP_NAMES}"}[{{.window}}]))
+            - sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="200.0", namespace!~"${APP_NAMES}"}[{{.window}}]))
           totalQuery: |-
-            sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="+Inf"}[{{.window}}])) > 0
+            sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="+Inf", namespace!~"${APP_NAMES}"}[{{.window}}])) > 0
       alerting:
         name: EngineLatencyBudgetBurn
         annotations:
           summary: "{{ $value | humanizePercentage }} of the requests to the engine take more than 200 ms."
           description: At this rate, the error budget does not last 30 days.
-          dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
+          dashboard_url: ${DASHBOARD_URL/UID/services}
           runbook_url: ${RUNBOOKS_URL}/service-errors.md
         pageAlert:
           labels: { severity: critical, incident: serving }

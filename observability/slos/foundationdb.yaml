@@ -14,15 +14,15 @@ spec:
       sli:
         events:
           errorQuery: |-
-            sum(count_over_time(fdb_read_probe_success[{{.window}}])) - sum(sum_over_time(fdb_read_probe_success[{{.window}}]))
+            sum(count_over_time(fdb_read_probe_success{namespace!~"${APP_NAMES}"}[{{.window}}])) - sum(sum_over_time(fdb_read_probe_success{namespace!~"${APP_NAMES}"}[{{.window}}]))
           totalQuery: |-
-            sum(count_over_time(fdb_read_probe_success[{{.window}}]))
+            sum(count_over_time(fdb_read_probe_success{namespace!~"${APP_NAMES}"}[{{.window}}]))
       alerting:
         name: FoundationDBReadBudgetBurn
         annotations:
           summary: "{{ $value | humanizePercentage }} of the database's read probes fail."
           description: At this rate, the error budget does not last 30 days.
-          dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
+          dashboard_url: ${DASHBOARD_URL/UID/foundationdb}
           runbook_url: ${RUNBOOKS_URL}/fdb-cluster-recovery.md
         pageAlert:
           labels: { severity: warning }
@@ -34,15 +34,15 @@ spec:
       sli:
         events:
           errorQuery: |-
-            sum(count_over_time(fdb_commit_probe_success[{{.window}}])) - sum(sum_over_time(fdb_commit_probe_success[{{.window}}]))
+            sum(count_over_time(fdb_commit_probe_success{namespace!~"${APP_NAMES}"}[{{.window}}])) - sum(sum_over_time(fdb_commit_probe_success{namespace!~"${APP_NAMES}"}[{{.window}}]))
           totalQuery: |-
-            sum(count_over_time(fdb_commit_probe_success[{{.window}}]))
+            sum(count_over_time(fdb_commit_probe_success{namespace!~"${APP_NAMES}"}[{{.window}}]))
       alerting:
         name: FoundationDBWriteBudgetBurn
         annotations:
           summary: "{{ $value | humanizePercentage }} of the database's commit probes fail."
           description: At this rate, the error budget does not last 30 days.
-          dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
+          dashboard_url: ${DASHBOARD_URL/UID/foundationdb}
           runbook_url: ${RUNBOOKS_URL}/fdb-cluster-recovery.md
         pageAlert:
           labels: { severity: warning }

@@ -135,6 +135,7 @@ fn readme_lists_the_settings_in_use() {
                 format!("${{{name}}}"),
                 format!("${{{name}:"),
                 format!("${{{name}%"),
+                format!("${{{name}/"),
             ];
             manifests
                 .iter()

@@ -16,6 +16,15 @@ pub(crate) fn pod_template(object: &Json) -> Option<&Json> {
     .find(|template| template["spec"]["containers"].is_array())
 }
 
+/// Returns each mapping in a value, at any depth.
+pub(crate) fn mappings(value: &Json) -> Vec<&Json> {
+    match value {
+        Json::Array(items) => items.iter().flat_map(mappings).collect(),
+        Json::Object(fields) => fields.values().flat_map(mappings).chain([value]).collect(),
+        _ => Vec::new(),
+    }
+}
+
 fn containers(template: &Json) -> impl Iterator<Item = &Json> {
     ["containers", "initContainers"]
         .into_iter()

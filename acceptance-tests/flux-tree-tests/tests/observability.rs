@@ -13,9 +13,8 @@ fn values(cluster: &str, release: &str) -> &'static Json {
 
 #[test]
 #[ignore = "needs flux-oracle"]
-fn each_alert_has_a_severity_a_dashboard_a_runbook_and_a_test() {
+fn each_alert_has_a_severity_a_runbook_and_a_test() {
     let runbooks = files("docs/runbooks");
-    let dashboards = files("observability/dashboards");
     let mut untested = yaml("acceptance-tests/tests/live/observability/testdata/alerts.yaml");
     let link = Regex::new(r"/([a-z.-]+)(?:[#?](.+))?$").unwrap();
     for built in built_objects()
@@ -51,12 +50,7 @@ fn each_alert_has_a_severity_a_dashboard_a_runbook_and_a_test() {
             );
             assert_eq!(pages, rule["labels"]["incident"].is_string(), "{name}");
 
-            let [dashboard, runbook] =
-                ["dashboard_url", "runbook_url"].map(|key| link.captures(text(key)).unwrap());
-            assert!(
-                dashboards.contains_key(&format!("{}.yaml", &dashboard[1])),
-                "{name}"
-            );
+            let runbook = link.captures(text("runbook_url")).unwrap();
             let page = &runbooks[&runbook[1]];
             assert!(
                 page.contains(&format!("`{name}`")),

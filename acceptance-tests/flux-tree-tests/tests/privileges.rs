@@ -11,9 +11,8 @@ use test_support::{charts, program};
 use crate::apps::list;
 use crate::foundation::chart;
 use crate::objects::pod_template;
-use crate::tree::{BuiltObject, built_objects};
+use crate::tree::{BuiltObject, built_objects, is_full_size};
 
-const CLUSTER: &str = "prod-nyc1";
 const CONTROL_PLANE: &str = "node-role.kubernetes.io/control-plane";
 
 const READ: &[&str] = &["get", "list", "watch"];
@@ -53,14 +52,9 @@ const UNRENDERED: &[(&str, &str)] = &[
     ("trivy-operator", ""),
 ];
 
-fn is_on_control_plane(pod: &Json) -> bool {
+pub(crate) fn is_on_control_plane(pod: &Json) -> bool {
     pod["nodeSelector"][CONTROL_PLANE] == ""
         && list(&pod["tolerations"]).any(|toleration| toleration["key"] == CONTROL_PLANE)
-}
-
-fn objects() -> impl Iterator<Item = &'static BuiltObject> {
-    let all = built_objects().iter();
-    all.filter(|built| built.cluster == CLUSTER)
 }
 
 /// Returns nothing if the chart is not available. Leaves out hooks.
@@ -131,6 +125,15 @@ fn privileged_accounts(objects: &[Json]) -> BTreeSet<&str> {
 #[test]
 #[ignore = "needs flux-oracle, charts, helm"]
 fn pods_that_can_become_admins_run_on_the_control_plane() {
+    assert_on_control_plane("prod-nyc1");
+    assert_on_control_plane("trial-nyc1");
+}
+
+fn assert_on_control_plane(cluster: &str) {
+    let objects = || {
+        let all = built_objects().iter();
+        all.filter(|built| built.cluster == cluster)
+    };
     let releases = || objects().filter(|built| built.kind() == "HelmRelease");
     let mut all: Vec<Json> = objects().map(|built| built.object.clone()).collect();
     all.extend(releases().flat_map(|release| render(built_objects(), release)));
@@ -156,13 +159,18 @@ fn pods_that_can_become_admins_run_on_the_control_plane() {
         .filter_map(|pod| pod["serviceAccountName"].as_str())
         .filter(|account| accounts.contains(account))
         .collect();
-    assert_eq!(on_workers, [""; 0]);
+    assert_eq!(on_workers, [""; 0], "{cluster}");
 
     for (name, path) in UNRENDERED {
         let mut releases = releases();
         let release = releases.find(|release| chart(built_objects(), release)[1] == *name);
-        let values = release.unwrap().object["spec"]["values"].pointer(path);
-        assert!(is_on_control_plane(values.unwrap()), "{name}{path}");
+        let Some(release) = release else {
+            assert!(!is_full_size(cluster), "{cluster} has no {name}");
+            continue;
+        };
+        let values = release.object["spec"]["values"].pointer(path);
+        let is_pinned = values.is_some_and(is_on_control_plane);
+        assert!(is_pinned, "{cluster}: {name}{path}");
     }
 
     let flux = objects().find(|built| built.kind() == "FluxInstance");

@@ -25,7 +25,9 @@ spec:
     - ../../../optional/alerts/controllers
     - ../../../optional/telemetry-buckets/controllers
     - ../../../optional/monitoring/with-production/controllers
+    - ../../../optional/monitoring/with-cloud/controllers
     - ../../../optional/monitoring/with-full/controllers
+    - ../../../optional/policies/with-cloud/controllers
     - ../../../optional/policies/with-full/controllers
     - ../../../optional/foundationdb/with-production/controllers
     - ../../../optional/foundationdb/with-cloud/controllers

@@ -29,6 +29,7 @@ data:
   SECRET_STORE: "staging"
   MONTHLY_BUDGET: "1100"
   RUNBOOKS_URL: "https://github.com/inferadb/deploy/blob/main/docs/runbooks"
+  DASHBOARD_URL: "http://localhost:3000/d/UID?var-cluster=staging-sfo1"
   HOME_CLOUD: "aws"
   BUCKET_REGION: "us-west-2"
   BUCKET_HOST: "s3.us-west-2.amazonaws.com"

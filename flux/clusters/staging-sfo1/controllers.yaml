@@ -24,7 +24,9 @@ spec:
     - ../../../optional/foundationdb/controllers
     - ../../../optional/telemetry-buckets/controllers
     - ../../../optional/monitoring/with-staging/controllers
+    - ../../../optional/monitoring/with-cloud/controllers
     - ../../../optional/monitoring/with-full/controllers
+    - ../../../optional/policies/with-cloud/controllers
     - ../../../optional/policies/with-full/controllers
     - ../../../optional/foundationdb/with-staging/controllers
     - ../../../optional/foundationdb/with-cloud/controllers

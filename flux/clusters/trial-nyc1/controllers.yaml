@@ -16,6 +16,8 @@ spec:
     - ../../../optional/policies/controllers
     - ../../../optional/rate-limits/controllers
     - ../../../optional/foundationdb/controllers
+    - ../../../optional/monitoring/with-cloud/controllers
+    - ../../../optional/policies/with-cloud/controllers
     - ../../../optional/foundationdb/with-trial/controllers
     - ../../../optional/foundationdb/with-cloud/controllers
     - ../../../clouds/aws/controllers

@@ -18,7 +18,7 @@ spec:
           annotations:
             summary: The standby ${CLUSTER_NAME} does not have the Secret {{ $labels.name }}.
             description: After a failover, engine or control could not start.
-            dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
+            dashboard_url: ${DASHBOARD_URL/UID/region}
             runbook_url: ${RUNBOOKS_URL}/standby-not-ready.md
         - alert: StandbyImagesMissing
           expr: absent(kube_daemonset_status_number_unavailable{namespace="inferadb", daemonset="standby-images"} == 0)
@@ -28,7 +28,7 @@ spec:
           annotations:
             summary: A node of the standby ${CLUSTER_NAME} does not have the images of engine and control.
             description: A failover would need the registry.
-            dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
+            dashboard_url: ${DASHBOARD_URL/UID/region}
             runbook_url: ${RUNBOOKS_URL}/standby-not-ready.md
         - alert: StandbyArtifactMissing
           expr: absent(kube_deployment_status_replicas_available{namespace="flux-system", deployment="artifact-copy"} > 0)
@@ -38,5 +38,5 @@ spec:
           annotations:
             summary: The standby ${CLUSTER_NAME} has no current copy of Flux' artifact.
             description: A failover could need the Git host.
-            dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
+            dashboard_url: ${DASHBOARD_URL/UID/region}
             runbook_url: ${RUNBOOKS_URL}/standby-not-ready.md

@@ -11,7 +11,7 @@ spec:
     - name: foundationdb-backups
       rules:
         - alert: FoundationDBBackupStopped
-          expr: max(fdb_backup_running) == 0 and max(fdb_backup_workers) > 0
+          expr: max(fdb_backup_running{namespace!~"${APP_NAMES}"}) == 0 and max(fdb_backup_workers{namespace!~"${APP_NAMES}"}) > 0
           for: 30m
           labels:
             severity: critical
@@ -19,10 +19,10 @@ spec:
           annotations:
             summary: The continuous backup of ${CLUSTER_NAME} is not running.
             description: Finish an interrupted failover or restore, or read the log of the Deployment fdb-backup-agent.
-            dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
+            dashboard_url: ${DASHBOARD_URL/UID/foundationdb}
             runbook_url: ${RUNBOOKS_URL}/fdb-restore.md#repair-a-backup-that-is-behind
         - alert: FoundationDBBackupBehind
-          expr: max(fdb_backup_lag_seconds) > 900
+          expr: max(fdb_backup_lag_seconds{namespace!~"${APP_NAMES}"}) > 900
           for: 10m
           labels:
             severity: critical
@@ -30,10 +30,10 @@ spec:
           annotations:
             summary: The last restorable point is {{ $value | humanizeDuration }} old.
             description: The agents may be unable to write to S3.
-            dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
+            dashboard_url: ${DASHBOARD_URL/UID/foundationdb}
             runbook_url: ${RUNBOOKS_URL}/fdb-restore.md#repair-a-backup-that-is-behind
         - alert: FoundationDBBackupNotRestorable
-          expr: max(fdb_backup_running) == 1 unless (max(fdb_backup_lag_seconds) and max(fdb_backup_restorable) == 1)
+          expr: max(fdb_backup_running{namespace!~"${APP_NAMES}"}) == 1 unless (max(fdb_backup_lag_seconds{namespace!~"${APP_NAMES}"}) and max(fdb_backup_restorable{namespace!~"${APP_NAMES}"}) == 1)
           for: 2h
           labels:
             severity: critical
@@ -41,13 +41,13 @@ spec:
           annotations:
             summary: The backup of ${CLUSTER_NAME} runs, but has no restorable point.
             description: Its first snapshot has not finished.
-            dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
+            dashboard_url: ${DASHBOARD_URL/UID/foundationdb}
             runbook_url: ${RUNBOOKS_URL}/fdb-restore.md#repair-a-backup-that-is-behind
         # The check runs daily, for at most two hours. This also covers one that is suspended or cannot start.
         - alert: FoundationDBBackupCheckFailed
           expr: |
             time() - max(
-              kube_cronjob_status_last_successful_time{cronjob="fdb-backup-check"} or kube_cronjob_created{cronjob="fdb-backup-check"}
+              kube_cronjob_status_last_successful_time{cronjob="fdb-backup-check", namespace!~"${APP_NAMES}"} or kube_cronjob_created{cronjob="fdb-backup-check", namespace!~"${APP_NAMES}"}
             ) > 26 * 3600
           for: 5m
           labels:
@@ -56,10 +56,10 @@ spec:
           annotations:
             summary: The backups in the bucket of ${CLUSTER_NAME} and its replica have not passed their daily check.
             description: Files may be missing, hidden or overwritten. Read the log of the last Job of fdb-backup-check.
-            dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
+            dashboard_url: ${DASHBOARD_URL/UID/foundationdb}
             runbook_url: ${RUNBOOKS_URL}/fdb-restore.md#investigate-a-failed-check
         - alert: FoundationDBRestoreTestFailed
-          expr: fdb_restore_test_success == 0
+          expr: fdb_restore_test_success{namespace!~"${APP_NAMES}"} == 0
           for: 5m
           labels:
             severity: critical
@@ -67,12 +67,12 @@ spec:
           annotations:
             summary: The backup of ${CLUSTER_NAME} could not be restored, or its data differs.
             description: Read the log of the last Job of fdb-restore-test.
-            dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
+            dashboard_url: ${DASHBOARD_URL/UID/foundationdb}
             runbook_url: ${RUNBOOKS_URL}/fdb-restore.md#test-the-backup
         - alert: FoundationDBRestoreTestOverdue
           expr: |
             time() - max(
-              kube_cronjob_status_last_schedule_time{cronjob="fdb-restore-test"} or kube_cronjob_created{cronjob="fdb-restore-test"}
+              kube_cronjob_status_last_schedule_time{cronjob="fdb-restore-test", namespace!~"${APP_NAMES}"} or kube_cronjob_created{cronjob="fdb-restore-test", namespace!~"${APP_NAMES}"}
             ) > 35 * 86400
           for: 1h
           labels:
@@ -80,5 +80,5 @@ spec:
           annotations:
             summary: No restore test has started for {{ $value | humanizeDuration }}.
             description: Check whether the CronJob fdb-restore-test is suspended.
-            dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
+            dashboard_url: ${DASHBOARD_URL/UID/foundationdb}
             runbook_url: ${RUNBOOKS_URL}/fdb-restore.md#test-the-backup

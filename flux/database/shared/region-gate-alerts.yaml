@@ -11,7 +11,7 @@ spec:
     - name: region-gate
       rules:
         - alert: RegionGateNotOpen
-          expr: min(region_gate_open) == 0 or absent(region_gate_open)
+          expr: min(region_gate_open{namespace!~"${APP_NAMES}"}) == 0 or absent(region_gate_open{namespace!~"${APP_NAMES}"})
           for: 10m
           labels:
             severity: critical
@@ -19,5 +19,5 @@ spec:
           annotations:
             summary: ${CLUSTER_NAME} is active, but its gate keeps the clients of the database from becoming ready.
             description: Another region serves the public name, the database cannot, or no gate answers. Read the log of the Deployment region-gate.
-            dashboard_url: http://localhost:3000/d/fleet?var-cluster=${CLUSTER_NAME}
+            dashboard_url: ${DASHBOARD_URL/UID/fleet}
             runbook_url: ${RUNBOOKS_URL}/region-failover.md

@@ -169,7 +169,7 @@ func (s scenario) testReleaseThatHangsLater() {
 	}
 }
 
-// unreadyEngine is repaired as in docs/runbooks/service-errors.md#if-the-revert-does-not-arrive.
+// unreadyEngine is repaired as in docs/runbooks/workloads.md#if-the-revert-does-not-arrive.
 var unreadyEngine = fault{
 	name: "engine is not ready", hop: "engine", service: "engine",
 	cause: func(s scenario) { s.switchTo("engine-primary", "unready") },

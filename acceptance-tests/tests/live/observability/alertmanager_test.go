@@ -22,6 +22,7 @@ import (
 	"github.com/prometheus/alertmanager/timeinterval"
 	"github.com/prometheus/client_golang/prometheus"
 	commonconfig "github.com/prometheus/common/config"
+	"github.com/prometheus/common/model"
 	"github.com/stretchr/testify/assert"
 	"sigs.k8s.io/yaml"
 )
@@ -85,4 +86,12 @@ func TestRoutes(t *testing.T) {
 		arguments := append([]string{"config", "routes", "test", "--config.file", file}, strings.Fields(alert)...)
 		assert.Equal(t, expected+"\n", must(run(program("amtool"), arguments...)), alert)
 	}
+}
+
+// PagerDuty's key is that of the group. A region that recovers resolves it.
+func TestNoTwoClustersShareAnIncident(t *testing.T) {
+	settings := must(config.LoadFile(alertmanagerConfig(t.TempDir(), active, "http://127.0.0.1")))
+	dispatch.NewRoute(settings.Route, nil).Walk(func(route *dispatch.Route) {
+		assert.Contains(t, route.RouteOpts.GroupBy, model.LabelName("cluster"), route.Key())
+	})
 }

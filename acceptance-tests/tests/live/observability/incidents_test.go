@@ -48,6 +48,7 @@ type incident struct {
 	Active, Standby  []string
 	PrometheusStops  bool `json:"prometheus_stops"`
 	Page             string
+	BothRegionsPage  bool `json:"both_regions_page"`
 	Warnings         []string
 	Panels           map[string]string
 }
@@ -211,14 +212,18 @@ func TestIncidents(t *testing.T) {
 			others := slices.DeleteFunc(captures(`(?m)^\*(\w+)\*`, o.slack), func(name string) bool { return name == i.Page })
 			assert.ElementsMatch(t, i.Warnings, slices.Compact(slices.Sorted(slices.Values(others))))
 			assert.NotRegexp(t, `error expanding|no value`, o.slack)
+			incidents := 1
+			if i.BothRegionsPage {
+				incidents = 2
+			}
 			if i.Page == "" {
 				assert.Empty(t, o.pages)
-			} else if assert.Len(t, o.pages, 1) {
+			} else if assert.Len(t, o.pages, incidents) {
 				t.Logf("after %s: %s", o.pages[0].after, o.pages[0].summary)
 				assert.Contains(t, o.pages[0].summary, i.Page)
 				assert.Positive(t, o.pages[0].after)
 				assert.LessOrEqual(t, o.pages[0].after, time.Duration(i.Within))
-				assert.Len(t, o.open, 1, "the incident was resolved")
+				assert.Len(t, o.open, incidents, "the incident was resolved")
 			}
 			testPanels(t, db, i, end)
 		})

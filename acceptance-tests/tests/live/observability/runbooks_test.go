@@ -13,7 +13,7 @@ import (
 )
 
 // The tests do not have these programs, or they are part of the shell.
-var notChecked = []string{"admin", "age", "agent", "aws", "cmctl", "dr", "export", "flux", "git", "grep", "jq", "openssl", "read", "talosctl"}
+var notChecked = []string{"admin", "age", "agent", "aws", "cd", "cmctl", "dr", "export", "flux", "git", "grep", "jq", "kustomize", "openssl", "perl", "read", "sed", "talosctl"}
 
 // commands returns the words of each command in a page's console blocks, without variables and functions.
 func commands(page string) (all [][]string) {

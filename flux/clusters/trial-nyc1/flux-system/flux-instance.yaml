@@ -105,6 +105,21 @@ spec:
                         - configMap: { name: release-copy-5, optional: true }
                         - configMap: { name: release-copy-6, optional: true }
                         - configMap: { name: release-copy-7, optional: true }
+      - target:
+          kind: Deployment
+        # Flux is an admin, and root on a worker must not get its tokens.
+        patch: |
+          apiVersion: apps/v1
+          kind: Deployment
+          metadata:
+            name: all
+          spec:
+            template:
+              spec:
+                nodeSelector:
+                  node-role.kubernetes.io/control-plane: ""
+                tolerations:
+                  - { key: node-role.kubernetes.io/control-plane, operator: Exists, effect: NoSchedule }
   sync:
     kind: GitRepository
     url: https://github.com/inferadb/deploy.git

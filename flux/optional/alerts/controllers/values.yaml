@@ -39,11 +39,7 @@ spec:
               repeat_interval: 50s
             # A standby serves no clients. Its probe is about the active region.
             - matchers: ['role = "standby"', 'incident = "serving"', 'alertname != "PublicEndpointDown"']
-            # PagerDuty opens one incident for a group. Both regions see these, and send the same key.
-            - receiver: page
-              matchers: ['severity = "critical"', 'incident =~ "serving|replication|database-ca|app-.+"']
-              group_by: [environment, incident]
-              repeat_interval: 30m # reopens it if only the other region has resolved it
+            # PagerDuty opens one incident for a group. Without the cluster, one region could resolve what another still sees.
             - receiver: page
               matchers: ['severity = "critical"']
               group_by: [cluster, incident]

@@ -24,17 +24,17 @@ spec:
           labels:
             severity: warning
           annotations:
-            summary: Flagger has rolled back {{ $labels.name }}.
-            description: The old version serves all requests. Revert the commit, or correct the Secret that has changed.
-            dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
-            runbook_url: ${RUNBOOKS_URL}/service-errors.md#roll-back-a-version
+            summary: Flagger has rolled back {{ $labels.namespace }}/{{ $labels.name }}.
+            description: The old version serves all requests. Run `kubectl -n {{ $labels.namespace }} describe canary/{{ $labels.name }}`.
+            dashboard_url: ${DASHBOARD_URL/UID/region}
+            runbook_url: ${RUNBOOKS_URL}/workloads.md#roll-back-a-version
         - alert: CanaryStuck
           expr: max by (namespace, name) (flagger_canary_status) == 0
           for: 1h
           labels:
             severity: warning
           annotations:
-            summary: The canary of {{ $labels.name }} has run for an hour.
-            description: Read the events of the Canary.
-            dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
-            runbook_url: ${RUNBOOKS_URL}/service-errors.md#roll-back-a-version
+            summary: The canary of {{ $labels.namespace }}/{{ $labels.name }} has run for an hour.
+            description: Run `kubectl -n {{ $labels.namespace }} describe canary/{{ $labels.name }}`.
+            dashboard_url: ${DASHBOARD_URL/UID/region}
+            runbook_url: ${RUNBOOKS_URL}/workloads.md#roll-back-a-version

@@ -8,22 +8,22 @@ spec:
     - name: long-term-metrics
       rules:
         - alert: ThanosBucketFailing
-          expr: sum by (pod) (increase(thanos_objstore_bucket_operation_failures_total[15m])) > 0
+          expr: sum by (pod) (increase(thanos_objstore_bucket_operation_failures_total{namespace!~"${APP_NAMES}"}[15m])) > 0
           for: 30m
           labels:
             severity: warning
           annotations:
             summary: "{{ $labels.pod }} cannot use the bucket for metrics."
             description: Check its role and the bucket.
-            dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
+            dashboard_url: ${DASHBOARD_URL/UID/region}
             runbook_url: ${RUNBOOKS_URL}/monitoring-down.md#repair-a-store
         - alert: ThanosCompactorHalted
-          expr: max by (pod) (thanos_compact_halted) == 1
+          expr: max by (pod) (thanos_compact_halted{namespace!~"${APP_NAMES}"}) == 1
           for: 15m
           labels:
             severity: warning
           annotations:
             summary: "{{ $labels.pod }} has halted."
             description: Queries of old metrics get slower. Read its log.
-            dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
+            dashboard_url: ${DASHBOARD_URL/UID/region}
             runbook_url: ${RUNBOOKS_URL}/monitoring-down.md#repair-a-store

@@ -17,17 +17,17 @@ spec:
           annotations:
             summary: No proxy of the gateway is running in ${CLUSTER_NAME}.
             description: The region does not answer requests. Check the Deployment envoy-public in envoy-gateway-system.
-            dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
+            dashboard_url: ${DASHBOARD_URL/UID/region}
             runbook_url: ${RUNBOOKS_URL}/service-errors.md#repair-the-gateway
         - alert: PoolFull
           expr: |
             sum by (envoy_cluster_name) (
-              increase(envoy_cluster_upstream_rq_active_overflow[5m]) + increase(envoy_cluster_upstream_rq_pending_overflow[5m])
+              increase(envoy_cluster_upstream_rq_active_overflow{namespace!~"${APP_NAMES}"}[5m]) + increase(envoy_cluster_upstream_rq_pending_overflow{namespace!~"${APP_NAMES}"}[5m])
             ) > 0
           labels:
             severity: warning
           annotations:
             summary: The gateway refuses requests, because {{ $labels.envoy_cluster_name }} has too many open ones.
             description: Other routes have their own pools.
-            dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
+            dashboard_url: ${DASHBOARD_URL/UID/region}
             runbook_url: ${RUNBOOKS_URL}/service-errors.md#make-room-for-streams

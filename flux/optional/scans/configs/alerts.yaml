@@ -9,12 +9,12 @@ spec:
       rules:
         # Not a warning: a finding without a fix would keep `status` from ever being healthy.
         - alert: ImageVulnerable
-          expr: max by (image_repository, image_tag) (trivy_image_vulnerabilities{severity="Critical"}) > 0
+          expr: max by (namespace, image_repository, image_tag) (trivy_image_vulnerabilities{severity="Critical"}) > 0
           for: 1h
           labels:
             severity: info
           annotations:
             summary: "{{ $labels.image_repository }}:{{ $labels.image_tag }} has {{ $value }} critical vulnerabilities."
             description: Read its VulnerabilityReport, and update the image.
-            dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
+            dashboard_url: ${DASHBOARD_URL/UID/region}
             runbook_url: ${RUNBOOKS_URL}/workloads.md

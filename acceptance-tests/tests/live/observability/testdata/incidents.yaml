@@ -1,8 +1,8 @@
 # Incidents in production. The series of the gateway, the probe and Flagger come from the files that `recorded` names
 # (recordings_test.go). `active` and `standby` change the series of a region, mostly those of healthy.txt.
 #
-# `page` is the alert that opens the only incident in PagerDuty, and `warnings` are all other alerts that reach Slack. Each entry
-# of `panels` is false before the incident, and true at its end.
+# `page` is the alert that opens the first incident in PagerDuty, which is the only one without `both_regions_page`. `warnings` are
+# all other alerts that reach Slack. Each entry of `panels` is false before the incident, and true at its end.
 bad release: # it passes its canary, and then fails a tenth of the checks
   duration: 40m
   recorded: [10% engine-fails]
@@ -53,7 +53,8 @@ cut link between regions: # the standby's agents stop after half a minute
     - fdb_heartbeat_age_seconds = 1..2760 for 46m
     - fdb_dr_complete_copy = 0 at 1m
   page: FoundationDBReplicationStale
-  warnings: [FoundationDBReplicationLost, FoundationDBReplicationStopped] # they join the same incident
+  both_regions_page: true
+  warnings: [FoundationDBReplicationLost, FoundationDBReplicationStopped]
   within: 9m
   panels:
     foundationdb/A standby copies this database: "== 0"
@@ -81,6 +82,7 @@ database outage: # both regions notice it, with many alerts
     - probe_success = 0
     - fdb_dr_complete_copy = 0
   page: ControlAvailabilityBudgetBurn
+  both_regions_page: true
   within: 4m
   warnings:
     - ChecksFailing

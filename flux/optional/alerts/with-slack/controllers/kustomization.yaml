@@ -26,7 +26,7 @@ patches:
             channel: alerts
             text: |-
               {{ range .Alerts }}*{{ .Labels.alertname }}*{{ with .Annotations }} {{ .summary }} {{ .description }}
-              <{{ .runbook_url }}|Runbook> <{{ .dashboard_url }}|Dashboard>
+              <{{ .runbook_url }}|Runbook>{{ with .dashboard_url }} <{{ . }}|Dashboard>{{ end }}
               {{ end }}{{ end }}
             send_resolved: true
       - op: test

@@ -150,7 +150,7 @@ spec:
     rules:
     - alert: FoundationDBReadBudgetBurn
       annotations:
-        dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
+        dashboard_url: ${DASHBOARD_URL/UID/foundationdb}
         description: At this rate, the error budget does not last 30 days.
         runbook_url: ${RUNBOOKS_URL}/fdb-cluster-recovery.md
         summary: '{{ $value | humanizePercentage }} of the database''s read probes
@@ -176,7 +176,7 @@ spec:
         sloth_severity: page
     - alert: FoundationDBReadBudgetBurn
       annotations:
-        dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
+        dashboard_url: ${DASHBOARD_URL/UID/foundationdb}
         description: At this rate, the error budget does not last 30 days.
         runbook_url: ${RUNBOOKS_URL}/fdb-cluster-recovery.md
         summary: '{{ $value | humanizePercentage }} of the database''s read probes
@@ -343,7 +343,7 @@ spec:
     rules:
     - alert: FoundationDBWriteBudgetBurn
       annotations:
-        dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
+        dashboard_url: ${DASHBOARD_URL/UID/foundationdb}
         description: At this rate, the error budget does not last 30 days.
         runbook_url: ${RUNBOOKS_URL}/fdb-cluster-recovery.md
         summary: '{{ $value | humanizePercentage }} of the database''s commit probes
@@ -369,7 +369,7 @@ spec:
         sloth_severity: page
     - alert: FoundationDBWriteBudgetBurn
       annotations:
-        dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
+        dashboard_url: ${DASHBOARD_URL/UID/foundationdb}
         description: At this rate, the error budget does not last 30 days.
         runbook_url: ${RUNBOOKS_URL}/fdb-cluster-recovery.md
         summary: '{{ $value | humanizePercentage }} of the database''s commit probes

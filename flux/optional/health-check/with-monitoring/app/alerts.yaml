@@ -15,5 +15,5 @@ spec:
           annotations:
             summary: Nothing probes the app ${APP}.
             description: An outage without requests would page nobody. Check the Deployment blackbox-exporter.
-            dashboard_url: http://localhost:3000/d/apps?var-cluster=${CLUSTER_NAME}
+            dashboard_url: ${DASHBOARD_URL/UID/apps}
             runbook_url: ${RUNBOOKS_URL}/monitoring-down.md

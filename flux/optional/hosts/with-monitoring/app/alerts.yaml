@@ -62,8 +62,8 @@ spec:
             incident: app-${APP}
           annotations:
             summary: The app ${APP} fails in ${CLUSTER_NAME}.
-            description: Its health check fails, or its requests hang or get 5xx. Run `flux inferadb status`.
-            dashboard_url: http://localhost:3000/d/apps?var-cluster=${CLUSTER_NAME}
+            description: Its health check fails, or its requests hang or get 5xx. Run `flux inferadb status ${ENVIRONMENT}`.
+            dashboard_url: ${DASHBOARD_URL/UID/apps}
             runbook_url: ${RUNBOOKS_URL}/app-errors.md
         - alert: AppErrorBudgetBurning
           expr: |
@@ -75,7 +75,7 @@ spec:
           annotations:
             summary: "{{ $value | humanizePercentage }} of the requests to ${APP} have failed in six hours."
             description: That uses the error budget of a month in five days.
-            dashboard_url: http://localhost:3000/d/apps?var-cluster=${CLUSTER_NAME}
+            dashboard_url: ${DASHBOARD_URL/UID/apps}
             runbook_url: ${RUNBOOKS_URL}/app-errors.md#meet-the-objectives
         - alert: AppSlow
           expr: |
@@ -87,5 +87,5 @@ spec:
           annotations:
             summary: "{{ $value | humanizePercentage }} of the requests to ${APP} have taken more than ${APP_LATENCY_MS} ms in an hour."
             description: Its objective allows 5%.
-            dashboard_url: http://localhost:3000/d/apps?var-cluster=${CLUSTER_NAME}
+            dashboard_url: ${DASHBOARD_URL/UID/apps}
             runbook_url: ${RUNBOOKS_URL}/app-errors.md#meet-the-objectives

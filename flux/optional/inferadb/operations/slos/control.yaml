@@ -150,7 +150,7 @@ spec:
     rules:
     - alert: ControlAvailabilityBudgetBurn
       annotations:
-        dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
+        dashboard_url: ${DASHBOARD_URL/UID/services}
         description: At this rate, the error budget does not last 30 days.
         runbook_url: ${RUNBOOKS_URL}/service-errors.md
         summary: '{{ $value | humanizePercentage }} of the requests to control fail.'
@@ -176,7 +176,7 @@ spec:
         sloth_severity: page
     - alert: ControlAvailabilityBudgetBurn
       annotations:
-        dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
+        dashboard_url: ${DASHBOARD_URL/UID/services}
         description: At this rate, the error budget does not last 30 days.
         runbook_url: ${RUNBOOKS_URL}/service-errors.md
         summary: '{{ $value | humanizePercentage }} of the requests to control fail.'

@@ -150,7 +150,7 @@ spec:
     rules:
     - alert: EngineAvailabilityBudgetBurn
       annotations:
-        dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
+        dashboard_url: ${DASHBOARD_URL/UID/services}
         description: At this rate, the error budget does not last 30 days.
         runbook_url: ${RUNBOOKS_URL}/service-errors.md
         summary: '{{ $value | humanizePercentage }} of the requests to the engine
@@ -177,7 +177,7 @@ spec:
         sloth_severity: page
     - alert: EngineAvailabilityBudgetBurn
       annotations:
-        dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
+        dashboard_url: ${DASHBOARD_URL/UID/services}
         description: At this rate, the error budget does not last 30 days.
         runbook_url: ${RUNBOOKS_URL}/service-errors.md
         summary: '{{ $value | humanizePercentage }} of the requests to the engine
@@ -351,7 +351,7 @@ spec:
     rules:
     - alert: EngineLatencyBudgetBurn
       annotations:
-        dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
+        dashboard_url: ${DASHBOARD_URL/UID/services}
         description: At this rate, the error budget does not last 30 days.
         runbook_url: ${RUNBOOKS_URL}/service-errors.md
         summary: '{{ $value | humanizePercentage }} of the requests to the engine
@@ -378,7 +378,7 @@ spec:
         sloth_severity: page
     - alert: EngineLatencyBudgetBurn
       annotations:
-        dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
+        dashboard_url: ${DASHBOARD_URL/UID/services}
         description: At this rate, the error budget does not last 30 days.
         runbook_url: ${RUNBOOKS_URL}/service-errors.md
         summary: '{{ $value | humanizePercentage }} of the requests to the engine

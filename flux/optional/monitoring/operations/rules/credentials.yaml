@@ -15,7 +15,7 @@ spec:
           annotations:
             summary: The ExternalSecret {{ $labels.namespace }}/{{ $labels.name }} cannot be read from the store.
             description: Its Secret is missing or no longer updated.
-            dashboard_url: http://localhost:3000/d/flux?var-cluster=${CLUSTER_NAME}
+            dashboard_url: ${DASHBOARD_URL/UID/flux}
             runbook_url: ${RUNBOOKS_URL}/break-glass.md#the-secret-store-is-down
         - alert: CertificateNotReady
           expr: max by (namespace, name) (certmanager_certificate_ready_status{condition="True"}) == 0
@@ -24,9 +24,9 @@ spec:
             severity: warning
           annotations:
             summary: The certificate {{ $labels.namespace }}/{{ $labels.name }} is not ready.
-            description: Read its events.
-            dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
-            runbook_url: ${RUNBOOKS_URL}/certificate-rotation.md
+            description: Run `kubectl -n {{ $labels.namespace }} describe certificate/{{ $labels.name }}`.
+            dashboard_url: ${DASHBOARD_URL/UID/region}
+            runbook_url: ${RUNBOOKS_URL}/certificate-rotation.md#renew-a-certificate
         - alert: CertificateNotRenewed
           expr: time() - max by (namespace, name) (certmanager_certificate_renewal_timestamp_seconds > 0) > 3600
           for: 15m
@@ -34,9 +34,9 @@ spec:
             severity: warning
           annotations:
             summary: The renewal of {{ $labels.namespace }}/{{ $labels.name }} is {{ $value | humanizeDuration }} late.
-            description: Read its events.
-            dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
-            runbook_url: ${RUNBOOKS_URL}/certificate-rotation.md
+            description: Run `kubectl -n {{ $labels.namespace }} describe certificate/{{ $labels.name }}`.
+            dashboard_url: ${DASHBOARD_URL/UID/region}
+            runbook_url: ${RUNBOOKS_URL}/certificate-rotation.md#renew-a-certificate
         - alert: CertificateExpiring
           expr: |
             min by (namespace, name) (
@@ -48,6 +48,6 @@ spec:
             incident: certificate
           annotations:
             summary: The certificate {{ $labels.namespace }}/{{ $labels.name }} expires in {{ $value | humanizeDuration }}.
-            description: Clients will then be unable to connect to the gateway or the database.
-            dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
-            runbook_url: ${RUNBOOKS_URL}/certificate-rotation.md
+            description: Clients then cannot connect. Run `kubectl -n {{ $labels.namespace }} describe certificate/{{ $labels.name }}`.
+            dashboard_url: ${DASHBOARD_URL/UID/region}
+            runbook_url: ${RUNBOOKS_URL}/certificate-rotation.md#renew-a-certificate

@@ -17,35 +17,35 @@ spec:
               )
             )
         - alert: NodeNotReady
-          expr: node:ready:max == 0
+          expr: node:ready:max{namespace!~"${APP_NAMES}"} == 0
           for: 15m
           labels:
             severity: warning
           annotations:
             summary: The node {{ $labels.node }} is not ready.
             description: An upgrade or a reboot takes less time.
-            dashboard_url: http://localhost:3000/d/nodes?var-cluster=${CLUSTER_NAME}
+            dashboard_url: ${DASHBOARD_URL/UID/nodes}
             runbook_url: ${RUNBOOKS_URL}/node-replacement.md
         - alert: NodeUnderPressure
-          expr: max by (node, condition) (kube_node_status_condition{condition=~".+Pressure", status="true"}) == 1
+          expr: max by (node, condition) (kube_node_status_condition{condition=~".+Pressure", status="true", namespace!~"${APP_NAMES}"}) == 1
           for: 10m
           labels:
             severity: warning
           annotations:
             summary: The node {{ $labels.node }} has {{ $labels.condition }}.
             description: Its kubelet evicts pods.
-            dashboard_url: http://localhost:3000/d/nodes?var-cluster=${CLUSTER_NAME}
+            dashboard_url: ${DASHBOARD_URL/UID/nodes}
             runbook_url: ${RUNBOOKS_URL}/node-replacement.md
         # It remembers the zones, because the Node of a terminated instance is deleted.
         - alert: ZoneDown
           expr: |
-            (max_over_time(zone:ready_nodes:sum{zone!=""}[1d]) > 1 unless zone:ready_nodes:sum{namespace=""} > 0) and on () zone:ready_nodes:sum
+            (max_over_time(zone:ready_nodes:sum{zone!="", namespace!~"${APP_NAMES}"}[1d]) > 1 unless zone:ready_nodes:sum{namespace=""} > 0) and on () zone:ready_nodes:sum{namespace!~"${APP_NAMES}"}
           for: 3m
           labels:
             severity: critical
             incident: zone
           annotations:
             summary: None of the {{ $value | humanize }} nodes in {{ $labels.zone }} is ready.
-            description: FoundationDB keeps all writes in its logs until the zone is back, or their disks are full.
-            dashboard_url: http://localhost:3000/d/nodes?var-cluster=${CLUSTER_NAME}
+            description: Pods with a volume in that zone cannot move, and the cluster does not survive the loss of another zone.
+            dashboard_url: ${DASHBOARD_URL/UID/nodes}
             runbook_url: ${RUNBOOKS_URL}/partial-region-degradation.md

@@ -14,8 +14,8 @@ spec:
             severity: warning
           annotations:
             summary: "{{ $labels.namespace }}/{{ $labels.pod }} has restarted {{ $value | humanize }} times in 30 minutes."
-            description: Read the log of its previous run.
-            dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
+            description: Run `kubectl -n {{ $labels.namespace }} logs pod/{{ $labels.pod }} --all-containers --previous`.
+            dashboard_url: ${DASHBOARD_URL/UID/region}
             runbook_url: ${RUNBOOKS_URL}/workloads.md
         - alert: DeploymentDegraded
           expr: |
@@ -25,8 +25,8 @@ spec:
             severity: warning
           annotations:
             summary: "{{ $value | humanize }} pods of {{ $labels.namespace }}/{{ $labels.deployment }} are not ready."
-            description: Run `flux inferadb status`.
-            dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
+            description: Run `flux inferadb status ${ENVIRONMENT}`.
+            dashboard_url: ${DASHBOARD_URL/UID/region}
             runbook_url: ${RUNBOOKS_URL}/workloads.md
         - alert: StatefulSetDegraded
           expr: |
@@ -36,8 +36,8 @@ spec:
             severity: warning
           annotations:
             summary: "{{ $value | humanize }} pods of {{ $labels.namespace }}/{{ $labels.statefulset }} are not ready."
-            description: Run `flux inferadb status`.
-            dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
+            description: Run `flux inferadb status ${ENVIRONMENT}`.
+            dashboard_url: ${DASHBOARD_URL/UID/region}
             runbook_url: ${RUNBOOKS_URL}/workloads.md
         - alert: DaemonSetDegraded
           expr: max by (namespace, daemonset) (kube_daemonset_status_number_unavailable) > 0
@@ -46,12 +46,12 @@ spec:
             severity: warning
           annotations:
             summary: "{{ $value | humanize }} pods of {{ $labels.namespace }}/{{ $labels.daemonset }} are not ready."
-            description: Run `flux inferadb status`.
-            dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
+            description: Run `flux inferadb status ${ENVIRONMENT}`.
+            dashboard_url: ${DASHBOARD_URL/UID/region}
             runbook_url: ${RUNBOOKS_URL}/workloads.md
         - alert: AutoscalerAtMaximum
           expr: |
-            max by (horizontalpodautoscaler) (
+            max by (namespace, horizontalpodautoscaler) (
               kube_horizontalpodautoscaler_status_desired_replicas
               >= kube_horizontalpodautoscaler_spec_max_replicas
               > kube_horizontalpodautoscaler_spec_min_replicas
@@ -60,9 +60,9 @@ spec:
           labels:
             severity: warning
           annotations:
-            summary: "{{ $labels.horizontalpodautoscaler }} runs its maximum of {{ $value | humanize }} pods."
-            description: Raise the service's maximum in the cluster's settings, and the quota.
-            dashboard_url: http://localhost:3000/d/services?var-cluster=${CLUSTER_NAME}
+            summary: "{{ $labels.namespace }}/{{ $labels.horizontalpodautoscaler }} runs its maximum of {{ $value | humanize }} pods."
+            description: Raise its maximum, and the quota of its namespace.
+            dashboard_url: ${DASHBOARD_URL/UID/region}
             runbook_url: ${RUNBOOKS_URL}/workloads.md
         - alert: VolumeFilling
           expr: |
@@ -73,44 +73,44 @@ spec:
           annotations:
             summary: Only {{ $value | humanizePercentage }} of {{ $labels.namespace }}/{{ $labels.persistentvolumeclaim }} is free.
             description: Enlarge the claim.
-            dashboard_url: http://localhost:3000/d/region?var-cluster=${CLUSTER_NAME}
+            dashboard_url: ${DASHBOARD_URL/UID/region}
             runbook_url: ${RUNBOOKS_URL}/workloads.md
         # flux-operator has a metric for each of its own kinds.
         - record: flux:objects:group
           expr: |
             group by (kind, exported_namespace, name, ready, suspended) (
-              flux_resource_info or flux_instance_info or flux_resourceset_info or flux_resourcesetinputprovider_info
+              flux_resource_info{namespace!~"${APP_NAMES}"} or flux_instance_info{namespace!~"${APP_NAMES}"} or flux_resourceset_info{namespace!~"${APP_NAMES}"} or flux_resourcesetinputprovider_info{namespace!~"${APP_NAMES}"}
             )
         # A failing object is `Unknown` during each retry.
         - alert: FluxResourceNotReady
-          expr: max by (kind, exported_namespace, name) (flux:objects:group{ready!="True", suspended="False"})
+          expr: max by (kind, exported_namespace, name) (flux:objects:group{ready!="True", suspended="False", namespace!~"${APP_NAMES}"})
           for: 30m
           labels:
             severity: warning
           annotations:
             summary: "{{ $labels.kind }} {{ $labels.exported_namespace }}/{{ $labels.name }} is not ready."
-            description: Flux cannot apply a commit. Run `flux inferadb status`.
-            dashboard_url: http://localhost:3000/d/flux?var-cluster=${CLUSTER_NAME}
+            description: Flux cannot apply a commit. Run `flux inferadb status ${ENVIRONMENT}`.
+            dashboard_url: ${DASHBOARD_URL/UID/flux}
             runbook_url: ${RUNBOOKS_URL}/workloads.md
         # It outlasts most outages of a Git host. An expired token does not end by itself.
         - alert: FluxCannotFetch
-          expr: max(flux_resource_info{kind="GitRepository", exported_namespace="flux-system", name="flux-system", ready!="True", suspended="False"})
+          expr: max(flux_resource_info{kind="GitRepository", exported_namespace="flux-system", name="flux-system", ready!="True", suspended="False", namespace!~"${APP_NAMES}"})
           for: 3h
           labels:
             severity: critical
             incident: git
           annotations:
             summary: ${CLUSTER_NAME} gets no commits.
-            description: Flux' Git token may have expired. Run `flux inferadb status`.
-            dashboard_url: http://localhost:3000/d/flux?var-cluster=${CLUSTER_NAME}
+            description: Flux' Git token may have expired. Run `flux inferadb status ${ENVIRONMENT}`.
+            dashboard_url: ${DASHBOARD_URL/UID/flux}
             runbook_url: ${RUNBOOKS_URL}/workloads.md
         - alert: FluxResourceSuspended
-          expr: max by (kind, exported_namespace, name) (flux:objects:group{suspended="True"})
+          expr: max by (kind, exported_namespace, name) (flux:objects:group{suspended="True", namespace!~"${APP_NAMES}"})
           for: 4h
           labels:
             severity: warning
           annotations:
             summary: "{{ $labels.kind }} {{ $labels.exported_namespace }}/{{ $labels.name }} is still suspended."
             description: It gets no commits until you resume it.
-            dashboard_url: http://localhost:3000/d/flux?var-cluster=${CLUSTER_NAME}
+            dashboard_url: ${DASHBOARD_URL/UID/flux}
             runbook_url: ${RUNBOOKS_URL}/break-glass.md#clean-up

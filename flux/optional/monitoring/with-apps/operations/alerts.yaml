@@ -19,7 +19,7 @@ spec:
           annotations:
             summary: Only {{ $value | humanizePercentage }} of {{ $labels.namespace }}/{{ $labels.persistentvolumeclaim }} is free.
             description: Writes fail when the volume is full. Enlarge the claim.
-            dashboard_url: http://localhost:3000/d/apps?var-cluster=${CLUSTER_NAME}
+            dashboard_url: ${DASHBOARD_URL/UID/apps}
             runbook_url: ${RUNBOOKS_URL}/app-errors.md#enlarge-a-volume
         # A CronJob keeps its failed Job, also after a later one has succeeded.
         - alert: AppJobFailed
@@ -36,6 +36,6 @@ spec:
             incident: namespace-{{ $labels.namespace }}/AppJobFailed
           annotations:
             summary: The Job {{ $labels.namespace }}/{{ $labels.job_name }} has failed.
-            description: Read the logs of its pods.
-            dashboard_url: http://localhost:3000/d/apps?var-cluster=${CLUSTER_NAME}
+            description: Run `kubectl -n {{ $labels.namespace }} logs job/{{ $labels.job_name }}`.
+            dashboard_url: ${DASHBOARD_URL/UID/apps}
             runbook_url: ${RUNBOOKS_URL}/app-errors.md#repair-a-failed-job

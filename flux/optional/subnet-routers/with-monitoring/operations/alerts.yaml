@@ -10,8 +10,8 @@ spec:
         - alert: SubnetRouterOffline
           expr: |
             time() - max(
-              kube_cronjob_status_last_successful_time{cronjob="subnet-router-check"}
-              or kube_cronjob_created{cronjob="subnet-router-check"}
+              kube_cronjob_status_last_successful_time{cronjob="subnet-router-check", namespace!~"${APP_NAMES}"}
+              or kube_cronjob_created{cronjob="subnet-router-check", namespace!~"${APP_NAMES}"}
             ) > 900
           for: 5m
           labels:
@@ -19,5 +19,5 @@ spec:
           annotations:
             summary: A subnet router of ${CLUSTER_NAME} is offline, or Tailscale does not answer.
             description: Without the routers, nobody reaches the APIs of the cluster.
-            dashboard_url: http://localhost:3000/d/nodes?var-cluster=${CLUSTER_NAME}
+            dashboard_url: ${DASHBOARD_URL/UID/nodes}
             runbook_url: ${RUNBOOKS_URL}/break-glass.md#repair-a-subnet-router

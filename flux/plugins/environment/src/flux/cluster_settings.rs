@@ -11,7 +11,7 @@ use sha2::{Digest as _, Sha256};
 use super::sources::registry_address;
 use crate::changes::Overlap;
 use crate::environment::Environment;
-use crate::settings::{Region, Settings};
+use crate::settings::{Component, Region, Settings};
 
 const START: &str = "\
 apiVersion: v1
@@ -78,6 +78,10 @@ fn platform(environment: &Environment, region: &Region) -> Values {
     };
     let clusters = environment.permanent_clusters();
     let clusters = clusters.iter().map(|name| json!({"cluster": name}));
+    let dashboard = settings.has(Component::Dashboards).then(|| {
+        let cluster = environment.cluster_name(region);
+        format!("http://localhost:3000/d/UID?var-cluster={cluster}")
+    });
     vec![
         ("ENVIRONMENT", json!(environment.name())),
         ("PROFILE", json!(settings.profile)),
@@ -106,6 +110,7 @@ fn platform(environment: &Environment, region: &Region) -> Values {
             "RUNBOOKS_URL",
             json!(environment.release(region).page("docs/runbooks")),
         ),
+        ("DASHBOARD_URL", json!(dashboard)),
     ]
 }
 

@@ -12,7 +12,7 @@ spec:
       rules:
         # If the agents cannot reach this region, the lag does not grow: it disappears.
         - alert: FoundationDBReplicationLost
-          expr: max(fdb_database_available) == 1 unless max(fdb_dr_lag_seconds)
+          expr: max(fdb_database_available{namespace!~"${APP_NAMES}"}) == 1 unless max(fdb_dr_lag_seconds{namespace!~"${APP_NAMES}"})
           for: 5m
           labels:
             severity: critical
@@ -20,5 +20,5 @@ spec:
           annotations:
             summary: No standby copies the database of ${CLUSTER_NAME}.
             description: The standby still reports a complete copy, but its data gets older.
-            dashboard_url: http://localhost:3000/d/foundationdb?var-cluster=${CLUSTER_NAME}
+            dashboard_url: ${DASHBOARD_URL/UID/foundationdb}
             runbook_url: ${RUNBOOKS_URL}/replication.md

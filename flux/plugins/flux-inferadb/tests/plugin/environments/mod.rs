@@ -21,5 +21,6 @@ mod own_apps;
 mod pinned_tags;
 mod regions;
 mod releases;
+mod runbooks;
 mod signatures;
 pub(crate) mod user;
