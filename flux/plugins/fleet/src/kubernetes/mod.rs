@@ -3,4 +3,5 @@
 pub(crate) mod created_objects;
 pub(crate) mod images;
 pub mod object;
+pub mod postgres;
 pub(crate) mod scopes;

@@ -6,6 +6,7 @@
 mod built_in;
 mod live_state;
 mod normalization;
+mod postgres;
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -88,6 +89,7 @@ impl Rejections {
         }
         // Admission comes after validation.
         live_state::find_forbidden_growth(after, old.object, new.object)
+            .or_else(|| postgres::find_reused_archive(after, old.object, new.object))
             .map(|reason| rejection(reason, Refusal::Forbidden))
     }
 
