@@ -85,7 +85,8 @@ func (k *checker) labels(node parser.Node) (result []string) {
 	case *parser.VectorSelector:
 		result = slices.Concat(k.metric(n.Name), k.external)
 		for _, matcher := range n.LabelMatchers {
-			if matcher.Type != labels.MatchEqual || matcher.Value != "" { // that one asks for series without the label
+			// These ask for series without the label, and leave out those of apps.
+			if (matcher.Type != labels.MatchEqual || matcher.Value != "") && matcher.Value != "("+anApp+")" {
 				k.need([]string{matcher.Name}, result, n)
 			}
 			hasJob := func(e emitter) bool { return matcher.Matches(e.job()) && k.cluster.scrapes(e) }

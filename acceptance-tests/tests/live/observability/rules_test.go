@@ -142,6 +142,8 @@ func TestRulesOfSLOsAreUpToDate(t *testing.T) {
 		output := must(run(program("sloth"), "generate", "--no-log", "--input", file))
 		output = "# Sloth generates this from observability/slos/. Do not edit: run `UPDATE_DOCS=1 make flux-observability`.\n" + output[strings.Index(output, "apiVersion:"):]
 		output = longWindow.ReplaceAllString(output, stillBurning)
+		// An app could record a second budget, and the division would fail.
+		output = strings.ReplaceAll(output, "slo:error_budget:ratio{", `slo:error_budget:ratio{namespace="", `)
 		component := "inferadb"
 		if filepath.Base(file) == "foundationdb.yaml" {
 			component = "foundationdb"

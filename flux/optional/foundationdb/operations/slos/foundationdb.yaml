@@ -12,9 +12,9 @@ spec:
   - name: sloth-slo-sli-recordings-foundationdb-read
     rules:
     - expr: |
-        (sum(count_over_time(fdb_read_probe_success[5m])) - sum(sum_over_time(fdb_read_probe_success[5m])))
+        (sum(count_over_time(fdb_read_probe_success{namespace!~"${APP_NAMES}"}[5m])) - sum(sum_over_time(fdb_read_probe_success{namespace!~"${APP_NAMES}"}[5m])))
         /
-        (sum(count_over_time(fdb_read_probe_success[5m])))
+        (sum(count_over_time(fdb_read_probe_success{namespace!~"${APP_NAMES}"}[5m])))
       labels:
         sloth_id: foundationdb-read
         sloth_service: foundationdb
@@ -22,9 +22,9 @@ spec:
         sloth_window: 5m
       record: slo:sli_error:ratio_rate5m
     - expr: |
-        (sum(count_over_time(fdb_read_probe_success[30m])) - sum(sum_over_time(fdb_read_probe_success[30m])))
+        (sum(count_over_time(fdb_read_probe_success{namespace!~"${APP_NAMES}"}[30m])) - sum(sum_over_time(fdb_read_probe_success{namespace!~"${APP_NAMES}"}[30m])))
         /
-        (sum(count_over_time(fdb_read_probe_success[30m])))
+        (sum(count_over_time(fdb_read_probe_success{namespace!~"${APP_NAMES}"}[30m])))
       labels:
         sloth_id: foundationdb-read
         sloth_service: foundationdb
@@ -32,9 +32,9 @@ spec:
         sloth_window: 30m
       record: slo:sli_error:ratio_rate30m
     - expr: |
-        (sum(count_over_time(fdb_read_probe_success[1h])) - sum(sum_over_time(fdb_read_probe_success[1h])))
+        (sum(count_over_time(fdb_read_probe_success{namespace!~"${APP_NAMES}"}[1h])) - sum(sum_over_time(fdb_read_probe_success{namespace!~"${APP_NAMES}"}[1h])))
         /
-        (sum(count_over_time(fdb_read_probe_success[1h])))
+        (sum(count_over_time(fdb_read_probe_success{namespace!~"${APP_NAMES}"}[1h])))
       labels:
         sloth_id: foundationdb-read
         sloth_service: foundationdb
@@ -42,9 +42,9 @@ spec:
         sloth_window: 1h
       record: slo:sli_error:ratio_rate1h
     - expr: |
-        (sum(count_over_time(fdb_read_probe_success[2h])) - sum(sum_over_time(fdb_read_probe_success[2h])))
+        (sum(count_over_time(fdb_read_probe_success{namespace!~"${APP_NAMES}"}[2h])) - sum(sum_over_time(fdb_read_probe_success{namespace!~"${APP_NAMES}"}[2h])))
         /
-        (sum(count_over_time(fdb_read_probe_success[2h])))
+        (sum(count_over_time(fdb_read_probe_success{namespace!~"${APP_NAMES}"}[2h])))
       labels:
         sloth_id: foundationdb-read
         sloth_service: foundationdb
@@ -52,9 +52,9 @@ spec:
         sloth_window: 2h
       record: slo:sli_error:ratio_rate2h
     - expr: |
-        (sum(count_over_time(fdb_read_probe_success[6h])) - sum(sum_over_time(fdb_read_probe_success[6h])))
+        (sum(count_over_time(fdb_read_probe_success{namespace!~"${APP_NAMES}"}[6h])) - sum(sum_over_time(fdb_read_probe_success{namespace!~"${APP_NAMES}"}[6h])))
         /
-        (sum(count_over_time(fdb_read_probe_success[6h])))
+        (sum(count_over_time(fdb_read_probe_success{namespace!~"${APP_NAMES}"}[6h])))
       labels:
         sloth_id: foundationdb-read
         sloth_service: foundationdb
@@ -62,9 +62,9 @@ spec:
         sloth_window: 6h
       record: slo:sli_error:ratio_rate6h
     - expr: |
-        (sum(count_over_time(fdb_read_probe_success[1d])) - sum(sum_over_time(fdb_read_probe_success[1d])))
+        (sum(count_over_time(fdb_read_probe_success{namespace!~"${APP_NAMES}"}[1d])) - sum(sum_over_time(fdb_read_probe_success{namespace!~"${APP_NAMES}"}[1d])))
         /
-        (sum(count_over_time(fdb_read_probe_success[1d])))
+        (sum(count_over_time(fdb_read_probe_success{namespace!~"${APP_NAMES}"}[1d])))
       labels:
         sloth_id: foundationdb-read
         sloth_service: foundationdb
@@ -72,9 +72,9 @@ spec:
         sloth_window: 1d
       record: slo:sli_error:ratio_rate1d
     - expr: |
-        (sum(count_over_time(fdb_read_probe_success[3d])) - sum(sum_over_time(fdb_read_probe_success[3d])))
+        (sum(count_over_time(fdb_read_probe_success{namespace!~"${APP_NAMES}"}[3d])) - sum(sum_over_time(fdb_read_probe_success{namespace!~"${APP_NAMES}"}[3d])))
         /
-        (sum(count_over_time(fdb_read_probe_success[3d])))
+        (sum(count_over_time(fdb_read_probe_success{namespace!~"${APP_NAMES}"}[3d])))
       labels:
         sloth_id: foundationdb-read
         sloth_service: foundationdb
@@ -114,7 +114,7 @@ spec:
     - expr: |
         slo:sli_error:ratio_rate5m{sloth_id="foundationdb-read", sloth_service="foundationdb", sloth_slo="read"}
         / on(sloth_id, sloth_slo, sloth_service) group_left
-        slo:error_budget:ratio{sloth_id="foundationdb-read", sloth_service="foundationdb", sloth_slo="read"}
+        slo:error_budget:ratio{namespace="", sloth_id="foundationdb-read", sloth_service="foundationdb", sloth_slo="read"}
       labels:
         sloth_id: foundationdb-read
         sloth_service: foundationdb
@@ -123,7 +123,7 @@ spec:
     - expr: |
         slo:sli_error:ratio_rate30d{sloth_id="foundationdb-read", sloth_service="foundationdb", sloth_slo="read"}
         / on(sloth_id, sloth_slo, sloth_service) group_left
-        slo:error_budget:ratio{sloth_id="foundationdb-read", sloth_service="foundationdb", sloth_slo="read"}
+        slo:error_budget:ratio{namespace="", sloth_id="foundationdb-read", sloth_service="foundationdb", sloth_slo="read"}
       labels:
         sloth_id: foundationdb-read
         sloth_service: foundationdb
@@ -205,9 +205,9 @@ spec:
   - name: sloth-slo-sli-recordings-foundationdb-write
     rules:
     - expr: |
-        (sum(count_over_time(fdb_commit_probe_success[5m])) - sum(sum_over_time(fdb_commit_probe_success[5m])))
+        (sum(count_over_time(fdb_commit_probe_success{namespace!~"${APP_NAMES}"}[5m])) - sum(sum_over_time(fdb_commit_probe_success{namespace!~"${APP_NAMES}"}[5m])))
         /
-        (sum(count_over_time(fdb_commit_probe_success[5m])))
+        (sum(count_over_time(fdb_commit_probe_success{namespace!~"${APP_NAMES}"}[5m])))
       labels:
         sloth_id: foundationdb-write
         sloth_service: foundationdb
@@ -215,9 +215,9 @@ spec:
         sloth_window: 5m
       record: slo:sli_error:ratio_rate5m
     - expr: |
-        (sum(count_over_time(fdb_commit_probe_success[30m])) - sum(sum_over_time(fdb_commit_probe_success[30m])))
+        (sum(count_over_time(fdb_commit_probe_success{namespace!~"${APP_NAMES}"}[30m])) - sum(sum_over_time(fdb_commit_probe_success{namespace!~"${APP_NAMES}"}[30m])))
         /
-        (sum(count_over_time(fdb_commit_probe_success[30m])))
+        (sum(count_over_time(fdb_commit_probe_success{namespace!~"${APP_NAMES}"}[30m])))
       labels:
         sloth_id: foundationdb-write
         sloth_service: foundationdb
@@ -225,9 +225,9 @@ spec:
         sloth_window: 30m
       record: slo:sli_error:ratio_rate30m
     - expr: |
-        (sum(count_over_time(fdb_commit_probe_success[1h])) - sum(sum_over_time(fdb_commit_probe_success[1h])))
+        (sum(count_over_time(fdb_commit_probe_success{namespace!~"${APP_NAMES}"}[1h])) - sum(sum_over_time(fdb_commit_probe_success{namespace!~"${APP_NAMES}"}[1h])))
         /
-        (sum(count_over_time(fdb_commit_probe_success[1h])))
+        (sum(count_over_time(fdb_commit_probe_success{namespace!~"${APP_NAMES}"}[1h])))
       labels:
         sloth_id: foundationdb-write
         sloth_service: foundationdb
@@ -235,9 +235,9 @@ spec:
         sloth_window: 1h
       record: slo:sli_error:ratio_rate1h
     - expr: |
-        (sum(count_over_time(fdb_commit_probe_success[2h])) - sum(sum_over_time(fdb_commit_probe_success[2h])))
+        (sum(count_over_time(fdb_commit_probe_success{namespace!~"${APP_NAMES}"}[2h])) - sum(sum_over_time(fdb_commit_probe_success{namespace!~"${APP_NAMES}"}[2h])))
         /
-        (sum(count_over_time(fdb_commit_probe_success[2h])))
+        (sum(count_over_time(fdb_commit_probe_success{namespace!~"${APP_NAMES}"}[2h])))
       labels:
         sloth_id: foundationdb-write
         sloth_service: foundationdb
@@ -245,9 +245,9 @@ spec:
         sloth_window: 2h
       record: slo:sli_error:ratio_rate2h
     - expr: |
-        (sum(count_over_time(fdb_commit_probe_success[6h])) - sum(sum_over_time(fdb_commit_probe_success[6h])))
+        (sum(count_over_time(fdb_commit_probe_success{namespace!~"${APP_NAMES}"}[6h])) - sum(sum_over_time(fdb_commit_probe_success{namespace!~"${APP_NAMES}"}[6h])))
         /
-        (sum(count_over_time(fdb_commit_probe_success[6h])))
+        (sum(count_over_time(fdb_commit_probe_success{namespace!~"${APP_NAMES}"}[6h])))
       labels:
         sloth_id: foundationdb-write
         sloth_service: foundationdb
@@ -255,9 +255,9 @@ spec:
         sloth_window: 6h
       record: slo:sli_error:ratio_rate6h
     - expr: |
-        (sum(count_over_time(fdb_commit_probe_success[1d])) - sum(sum_over_time(fdb_commit_probe_success[1d])))
+        (sum(count_over_time(fdb_commit_probe_success{namespace!~"${APP_NAMES}"}[1d])) - sum(sum_over_time(fdb_commit_probe_success{namespace!~"${APP_NAMES}"}[1d])))
         /
-        (sum(count_over_time(fdb_commit_probe_success[1d])))
+        (sum(count_over_time(fdb_commit_probe_success{namespace!~"${APP_NAMES}"}[1d])))
       labels:
         sloth_id: foundationdb-write
         sloth_service: foundationdb
@@ -265,9 +265,9 @@ spec:
         sloth_window: 1d
       record: slo:sli_error:ratio_rate1d
     - expr: |
-        (sum(count_over_time(fdb_commit_probe_success[3d])) - sum(sum_over_time(fdb_commit_probe_success[3d])))
+        (sum(count_over_time(fdb_commit_probe_success{namespace!~"${APP_NAMES}"}[3d])) - sum(sum_over_time(fdb_commit_probe_success{namespace!~"${APP_NAMES}"}[3d])))
         /
-        (sum(count_over_time(fdb_commit_probe_success[3d])))
+        (sum(count_over_time(fdb_commit_probe_success{namespace!~"${APP_NAMES}"}[3d])))
       labels:
         sloth_id: foundationdb-write
         sloth_service: foundationdb
@@ -307,7 +307,7 @@ spec:
     - expr: |
         slo:sli_error:ratio_rate5m{sloth_id="foundationdb-write", sloth_service="foundationdb", sloth_slo="write"}
         / on(sloth_id, sloth_slo, sloth_service) group_left
-        slo:error_budget:ratio{sloth_id="foundationdb-write", sloth_service="foundationdb", sloth_slo="write"}
+        slo:error_budget:ratio{namespace="", sloth_id="foundationdb-write", sloth_service="foundationdb", sloth_slo="write"}
       labels:
         sloth_id: foundationdb-write
         sloth_service: foundationdb
@@ -316,7 +316,7 @@ spec:
     - expr: |
         slo:sli_error:ratio_rate30d{sloth_id="foundationdb-write", sloth_service="foundationdb", sloth_slo="write"}
         / on(sloth_id, sloth_slo, sloth_service) group_left
-        slo:error_budget:ratio{sloth_id="foundationdb-write", sloth_service="foundationdb", sloth_slo="write"}
+        slo:error_budget:ratio{namespace="", sloth_id="foundationdb-write", sloth_service="foundationdb", sloth_slo="write"}
       labels:
         sloth_id: foundationdb-write
         sloth_service: foundationdb

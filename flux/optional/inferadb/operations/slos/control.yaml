@@ -12,9 +12,9 @@ spec:
   - name: sloth-slo-sli-recordings-control-availability
     rules:
     - expr: |
-        (sum(sum_over_time(service:errors:rate2m{service="control"}[5m])))
+        (sum(sum_over_time(service:errors:rate2m{service="control", namespace!~"${APP_NAMES}"}[5m])))
         /
-        (sum(sum_over_time(service:requests:rate2m{service="control"}[5m])) > 0)
+        (sum(sum_over_time(service:requests:rate2m{service="control", namespace!~"${APP_NAMES}"}[5m])) > 0)
       labels:
         sloth_id: control-availability
         sloth_service: control
@@ -22,9 +22,9 @@ spec:
         sloth_window: 5m
       record: slo:sli_error:ratio_rate5m
     - expr: |
-        (sum(sum_over_time(service:errors:rate2m{service="control"}[30m])))
+        (sum(sum_over_time(service:errors:rate2m{service="control", namespace!~"${APP_NAMES}"}[30m])))
         /
-        (sum(sum_over_time(service:requests:rate2m{service="control"}[30m])) > 0)
+        (sum(sum_over_time(service:requests:rate2m{service="control", namespace!~"${APP_NAMES}"}[30m])) > 0)
       labels:
         sloth_id: control-availability
         sloth_service: control
@@ -32,9 +32,9 @@ spec:
         sloth_window: 30m
       record: slo:sli_error:ratio_rate30m
     - expr: |
-        (sum(sum_over_time(service:errors:rate2m{service="control"}[1h])))
+        (sum(sum_over_time(service:errors:rate2m{service="control", namespace!~"${APP_NAMES}"}[1h])))
         /
-        (sum(sum_over_time(service:requests:rate2m{service="control"}[1h])) > 0)
+        (sum(sum_over_time(service:requests:rate2m{service="control", namespace!~"${APP_NAMES}"}[1h])) > 0)
       labels:
         sloth_id: control-availability
         sloth_service: control
@@ -42,9 +42,9 @@ spec:
         sloth_window: 1h
       record: slo:sli_error:ratio_rate1h
     - expr: |
-        (sum(sum_over_time(service:errors:rate2m{service="control"}[2h])))
+        (sum(sum_over_time(service:errors:rate2m{service="control", namespace!~"${APP_NAMES}"}[2h])))
         /
-        (sum(sum_over_time(service:requests:rate2m{service="control"}[2h])) > 0)
+        (sum(sum_over_time(service:requests:rate2m{service="control", namespace!~"${APP_NAMES}"}[2h])) > 0)
       labels:
         sloth_id: control-availability
         sloth_service: control
@@ -52,9 +52,9 @@ spec:
         sloth_window: 2h
       record: slo:sli_error:ratio_rate2h
     - expr: |
-        (sum(sum_over_time(service:errors:rate2m{service="control"}[6h])))
+        (sum(sum_over_time(service:errors:rate2m{service="control", namespace!~"${APP_NAMES}"}[6h])))
         /
-        (sum(sum_over_time(service:requests:rate2m{service="control"}[6h])) > 0)
+        (sum(sum_over_time(service:requests:rate2m{service="control", namespace!~"${APP_NAMES}"}[6h])) > 0)
       labels:
         sloth_id: control-availability
         sloth_service: control
@@ -62,9 +62,9 @@ spec:
         sloth_window: 6h
       record: slo:sli_error:ratio_rate6h
     - expr: |
-        (sum(sum_over_time(service:errors:rate2m{service="control"}[1d])))
+        (sum(sum_over_time(service:errors:rate2m{service="control", namespace!~"${APP_NAMES}"}[1d])))
         /
-        (sum(sum_over_time(service:requests:rate2m{service="control"}[1d])) > 0)
+        (sum(sum_over_time(service:requests:rate2m{service="control", namespace!~"${APP_NAMES}"}[1d])) > 0)
       labels:
         sloth_id: control-availability
         sloth_service: control
@@ -72,9 +72,9 @@ spec:
         sloth_window: 1d
       record: slo:sli_error:ratio_rate1d
     - expr: |
-        (sum(sum_over_time(service:errors:rate2m{service="control"}[3d])))
+        (sum(sum_over_time(service:errors:rate2m{service="control", namespace!~"${APP_NAMES}"}[3d])))
         /
-        (sum(sum_over_time(service:requests:rate2m{service="control"}[3d])) > 0)
+        (sum(sum_over_time(service:requests:rate2m{service="control", namespace!~"${APP_NAMES}"}[3d])) > 0)
       labels:
         sloth_id: control-availability
         sloth_service: control
@@ -114,7 +114,7 @@ spec:
     - expr: |
         slo:sli_error:ratio_rate5m{sloth_id="control-availability", sloth_service="control", sloth_slo="availability"}
         / on(sloth_id, sloth_slo, sloth_service) group_left
-        slo:error_budget:ratio{sloth_id="control-availability", sloth_service="control", sloth_slo="availability"}
+        slo:error_budget:ratio{namespace="", sloth_id="control-availability", sloth_service="control", sloth_slo="availability"}
       labels:
         sloth_id: control-availability
         sloth_service: control
@@ -123,7 +123,7 @@ spec:
     - expr: |
         slo:sli_error:ratio_rate30d{sloth_id="control-availability", sloth_service="control", sloth_slo="availability"}
         / on(sloth_id, sloth_slo, sloth_service) group_left
-        slo:error_budget:ratio{sloth_id="control-availability", sloth_service="control", sloth_slo="availability"}
+        slo:error_budget:ratio{namespace="", sloth_id="control-availability", sloth_service="control", sloth_slo="availability"}
       labels:
         sloth_id: control-availability
         sloth_service: control

@@ -12,9 +12,9 @@ spec:
   - name: sloth-slo-sli-recordings-engine-availability
     rules:
     - expr: |
-        (sum(sum_over_time(service:errors:rate2m{service="engine"}[5m])))
+        (sum(sum_over_time(service:errors:rate2m{service="engine", namespace!~"${APP_NAMES}"}[5m])))
         /
-        (sum(sum_over_time(service:requests:rate2m{service="engine"}[5m])) > 0)
+        (sum(sum_over_time(service:requests:rate2m{service="engine", namespace!~"${APP_NAMES}"}[5m])) > 0)
       labels:
         sloth_id: engine-availability
         sloth_service: engine
@@ -22,9 +22,9 @@ spec:
         sloth_window: 5m
       record: slo:sli_error:ratio_rate5m
     - expr: |
-        (sum(sum_over_time(service:errors:rate2m{service="engine"}[30m])))
+        (sum(sum_over_time(service:errors:rate2m{service="engine", namespace!~"${APP_NAMES}"}[30m])))
         /
-        (sum(sum_over_time(service:requests:rate2m{service="engine"}[30m])) > 0)
+        (sum(sum_over_time(service:requests:rate2m{service="engine", namespace!~"${APP_NAMES}"}[30m])) > 0)
       labels:
         sloth_id: engine-availability
         sloth_service: engine
@@ -32,9 +32,9 @@ spec:
         sloth_window: 30m
       record: slo:sli_error:ratio_rate30m
     - expr: |
-        (sum(sum_over_time(service:errors:rate2m{service="engine"}[1h])))
+        (sum(sum_over_time(service:errors:rate2m{service="engine", namespace!~"${APP_NAMES}"}[1h])))
         /
-        (sum(sum_over_time(service:requests:rate2m{service="engine"}[1h])) > 0)
+        (sum(sum_over_time(service:requests:rate2m{service="engine", namespace!~"${APP_NAMES}"}[1h])) > 0)
       labels:
         sloth_id: engine-availability
         sloth_service: engine
@@ -42,9 +42,9 @@ spec:
         sloth_window: 1h
       record: slo:sli_error:ratio_rate1h
     - expr: |
-        (sum(sum_over_time(service:errors:rate2m{service="engine"}[2h])))
+        (sum(sum_over_time(service:errors:rate2m{service="engine", namespace!~"${APP_NAMES}"}[2h])))
         /
-        (sum(sum_over_time(service:requests:rate2m{service="engine"}[2h])) > 0)
+        (sum(sum_over_time(service:requests:rate2m{service="engine", namespace!~"${APP_NAMES}"}[2h])) > 0)
       labels:
         sloth_id: engine-availability
         sloth_service: engine
@@ -52,9 +52,9 @@ spec:
         sloth_window: 2h
       record: slo:sli_error:ratio_rate2h
     - expr: |
-        (sum(sum_over_time(service:errors:rate2m{service="engine"}[6h])))
+        (sum(sum_over_time(service:errors:rate2m{service="engine", namespace!~"${APP_NAMES}"}[6h])))
         /
-        (sum(sum_over_time(service:requests:rate2m{service="engine"}[6h])) > 0)
+        (sum(sum_over_time(service:requests:rate2m{service="engine", namespace!~"${APP_NAMES}"}[6h])) > 0)
       labels:
         sloth_id: engine-availability
         sloth_service: engine
@@ -62,9 +62,9 @@ spec:
         sloth_window: 6h
       record: slo:sli_error:ratio_rate6h
     - expr: |
-        (sum(sum_over_time(service:errors:rate2m{service="engine"}[1d])))
+        (sum(sum_over_time(service:errors:rate2m{service="engine", namespace!~"${APP_NAMES}"}[1d])))
         /
-        (sum(sum_over_time(service:requests:rate2m{service="engine"}[1d])) > 0)
+        (sum(sum_over_time(service:requests:rate2m{service="engine", namespace!~"${APP_NAMES}"}[1d])) > 0)
       labels:
         sloth_id: engine-availability
         sloth_service: engine
@@ -72,9 +72,9 @@ spec:
         sloth_window: 1d
       record: slo:sli_error:ratio_rate1d
     - expr: |
-        (sum(sum_over_time(service:errors:rate2m{service="engine"}[3d])))
+        (sum(sum_over_time(service:errors:rate2m{service="engine", namespace!~"${APP_NAMES}"}[3d])))
         /
-        (sum(sum_over_time(service:requests:rate2m{service="engine"}[3d])) > 0)
+        (sum(sum_over_time(service:requests:rate2m{service="engine", namespace!~"${APP_NAMES}"}[3d])) > 0)
       labels:
         sloth_id: engine-availability
         sloth_service: engine
@@ -114,7 +114,7 @@ spec:
     - expr: |
         slo:sli_error:ratio_rate5m{sloth_id="engine-availability", sloth_service="engine", sloth_slo="availability"}
         / on(sloth_id, sloth_slo, sloth_service) group_left
-        slo:error_budget:ratio{sloth_id="engine-availability", sloth_service="engine", sloth_slo="availability"}
+        slo:error_budget:ratio{namespace="", sloth_id="engine-availability", sloth_service="engine", sloth_slo="availability"}
       labels:
         sloth_id: engine-availability
         sloth_service: engine
@@ -123,7 +123,7 @@ spec:
     - expr: |
         slo:sli_error:ratio_rate30d{sloth_id="engine-availability", sloth_service="engine", sloth_slo="availability"}
         / on(sloth_id, sloth_slo, sloth_service) group_left
-        slo:error_budget:ratio{sloth_id="engine-availability", sloth_service="engine", sloth_slo="availability"}
+        slo:error_budget:ratio{namespace="", sloth_id="engine-availability", sloth_service="engine", sloth_slo="availability"}
       labels:
         sloth_id: engine-availability
         sloth_service: engine
@@ -206,10 +206,10 @@ spec:
   - name: sloth-slo-sli-recordings-engine-latency
     rules:
     - expr: |
-        (sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="+Inf"}[5m]))
-        - sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="200.0"}[5m])))
+        (sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="+Inf", namespace!~"${APP_NAMES}"}[5m]))
+        - sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="200.0", namespace!~"${APP_NAMES}"}[5m])))
         /
-        (sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="+Inf"}[5m])) > 0)
+        (sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="+Inf", namespace!~"${APP_NAMES}"}[5m])) > 0)
       labels:
         sloth_id: engine-latency
         sloth_service: engine
@@ -217,10 +217,10 @@ spec:
         sloth_window: 5m
       record: slo:sli_error:ratio_rate5m
     - expr: |
-        (sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="+Inf"}[30m]))
-        - sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="200.0"}[30m])))
+        (sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="+Inf", namespace!~"${APP_NAMES}"}[30m]))
+        - sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="200.0", namespace!~"${APP_NAMES}"}[30m])))
         /
-        (sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="+Inf"}[30m])) > 0)
+        (sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="+Inf", namespace!~"${APP_NAMES}"}[30m])) > 0)
       labels:
         sloth_id: engine-latency
         sloth_service: engine
@@ -228,10 +228,10 @@ spec:
         sloth_window: 30m
       record: slo:sli_error:ratio_rate30m
     - expr: |
-        (sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="+Inf"}[1h]))
-        - sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="200.0"}[1h])))
+        (sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="+Inf", namespace!~"${APP_NAMES}"}[1h]))
+        - sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="200.0", namespace!~"${APP_NAMES}"}[1h])))
         /
-        (sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="+Inf"}[1h])) > 0)
+        (sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="+Inf", namespace!~"${APP_NAMES}"}[1h])) > 0)
       labels:
         sloth_id: engine-latency
         sloth_service: engine
@@ -239,10 +239,10 @@ spec:
         sloth_window: 1h
       record: slo:sli_error:ratio_rate1h
     - expr: |
-        (sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="+Inf"}[2h]))
-        - sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="200.0"}[2h])))
+        (sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="+Inf", namespace!~"${APP_NAMES}"}[2h]))
+        - sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="200.0", namespace!~"${APP_NAMES}"}[2h])))
         /
-        (sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="+Inf"}[2h])) > 0)
+        (sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="+Inf", namespace!~"${APP_NAMES}"}[2h])) > 0)
       labels:
         sloth_id: engine-latency
         sloth_service: engine
@@ -250,10 +250,10 @@ spec:
         sloth_window: 2h
       record: slo:sli_error:ratio_rate2h
     - expr: |
-        (sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="+Inf"}[6h]))
-        - sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="200.0"}[6h])))
+        (sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="+Inf", namespace!~"${APP_NAMES}"}[6h]))
+        - sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="200.0", namespace!~"${APP_NAMES}"}[6h])))
         /
-        (sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="+Inf"}[6h])) > 0)
+        (sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="+Inf", namespace!~"${APP_NAMES}"}[6h])) > 0)
       labels:
         sloth_id: engine-latency
         sloth_service: engine
@@ -261,10 +261,10 @@ spec:
         sloth_window: 6h
       record: slo:sli_error:ratio_rate6h
     - expr: |
-        (sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="+Inf"}[1d]))
-        - sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="200.0"}[1d])))
+        (sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="+Inf", namespace!~"${APP_NAMES}"}[1d]))
+        - sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="200.0", namespace!~"${APP_NAMES}"}[1d])))
         /
-        (sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="+Inf"}[1d])) > 0)
+        (sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="+Inf", namespace!~"${APP_NAMES}"}[1d])) > 0)
       labels:
         sloth_id: engine-latency
         sloth_service: engine
@@ -272,10 +272,10 @@ spec:
         sloth_window: 1d
       record: slo:sli_error:ratio_rate1d
     - expr: |
-        (sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="+Inf"}[3d]))
-        - sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="200.0"}[3d])))
+        (sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="+Inf", namespace!~"${APP_NAMES}"}[3d]))
+        - sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="200.0", namespace!~"${APP_NAMES}"}[3d])))
         /
-        (sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="+Inf"}[3d])) > 0)
+        (sum(sum_over_time(service_le:response_milliseconds:rate2m{service="engine", le="+Inf", namespace!~"${APP_NAMES}"}[3d])) > 0)
       labels:
         sloth_id: engine-latency
         sloth_service: engine
@@ -315,7 +315,7 @@ spec:
     - expr: |
         slo:sli_error:ratio_rate5m{sloth_id="engine-latency", sloth_service="engine", sloth_slo="latency"}
         / on(sloth_id, sloth_slo, sloth_service) group_left
-        slo:error_budget:ratio{sloth_id="engine-latency", sloth_service="engine", sloth_slo="latency"}
+        slo:error_budget:ratio{namespace="", sloth_id="engine-latency", sloth_service="engine", sloth_slo="latency"}
       labels:
         sloth_id: engine-latency
         sloth_service: engine
@@ -324,7 +324,7 @@ spec:
     - expr: |
         slo:sli_error:ratio_rate30d{sloth_id="engine-latency", sloth_service="engine", sloth_slo="latency"}
         / on(sloth_id, sloth_slo, sloth_service) group_left
-        slo:error_budget:ratio{sloth_id="engine-latency", sloth_service="engine", sloth_slo="latency"}
+        slo:error_budget:ratio{namespace="", sloth_id="engine-latency", sloth_service="engine", sloth_slo="latency"}
       labels:
         sloth_id: engine-latency
         sloth_service: engine
