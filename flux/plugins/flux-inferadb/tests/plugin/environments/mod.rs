@@ -24,6 +24,7 @@ mod pinned_tags;
 mod platform_example;
 mod regions;
 mod releases;
+mod runbooks;
 mod signatures;
 pub(crate) mod user;
 mod users_files;
