@@ -10,6 +10,7 @@ use super::live::{Checkout, GIT_PASSWORD, Live, git, manifests};
 use crate::harness::leaks::{assert_files_are_free_of, assert_free_of};
 use crate::harness::world::World;
 
+const KEY: &str = "INFERADB_ENCRYPTION_KEY";
 const SHOP_PASSWORD: &str = "the-password-of-the-shop";
 const SHOP_LAYER: &str = "clusters/a/shop.yaml";
 
@@ -448,4 +449,77 @@ async fn the_next_apply_finishes_one_that_was_killed_at_any_write(kind: Kind) {
         }
     }
     fleet.plan().await.is_empty_plan();
+}
+
+#[acceptance(digitalocean, slow, needs = "flux-live, flux-installer, schemas")]
+async fn a_read_only_plan_is_complete_and_its_apply_checks_the_data(kind: Kind) {
+    let mut fleet = Fleet::running(kind).await;
+    let exports = fleet.workspace.exports();
+    let key = exports.iter().find(|(name, _)| name == KEY).unwrap();
+    let commit = fleet.merge(
+        "clusters/a/own.yaml",
+        &config_map("default", "own", "second"),
+    );
+    fleet.workspace.unset(KEY);
+    fleet
+        .plan()
+        .await
+        .has_changes()
+        .warns(&["not checked for drift"]);
+    fleet.workspace.set(KEY, &key.1);
+    fleet.workspace.apply_plan().await.unwrap().succeeds();
+    assert_eq!(fleet.revision().await, commit);
+    assert_eq!(fleet.value("default", "own").await, "second");
+
+    fleet.merge(SHOP_LAYER, "# Nothing is left.\n");
+    fleet.workspace.unset(KEY);
+    fleet.plan().await.has_changes().warns(&["may delete data"]);
+    fleet.workspace.set(KEY, &key.1);
+    (fleet.workspace.apply_plan().await.unwrap().fails()).says(&["deletes data", "shop/data"]);
+    assert!(fleet.has_the_claim().await);
+}
+
+#[acceptance(digitalocean, slow, needs = "flux-live, flux-installer, schemas")]
+async fn a_broken_revision_stops_in_the_first_region_however_often_it_is_applied(kind: Kind) {
+    let fleet = Fleet::start(kind).await;
+    let network: ipnet::Ipv4Net = fleet.world.cidr().parse().unwrap();
+    let halves: Vec<_> = network.subnets(network.prefix_len() + 1).unwrap().collect();
+    let second = Live::start(&halves[1].to_string(), "dev-local").await;
+    let each = |file: &str| fs::read_to_string(fleet.workspace.path().join(file)).unwrap();
+    let regions = format!(
+        "for_each = {{ nyc1 = \"{}\", sfo1 = \"{}\" }}",
+        halves[0], halves[1]
+    );
+    let hcl = (each("main.tf") + &each("flux.tf"))
+        .replace("= \"nyc1\"", "= each.key")
+        .replace(&format!("\"{network}\""), "each.value")
+        .replace("= \"demo\"", "= each.key")
+        .replace("nyc1.id", "nyc1[each.key].id")
+        .replace("demo.id", "demo[each.key].id")
+        .replace("\"nyc1\" {", &format!("\"nyc1\" {{\n{regions}"))
+        .replace("\"demo\" {", &format!("\"demo\" {{\n{regions}"));
+    fleet.workspace.write("main.tf", &hcl).unwrap();
+    fleet.workspace.write("flux.tf", "").unwrap();
+    fleet.checkout.push();
+    fleet.apply().await.succeeds();
+
+    let deployed = async || {
+        let layer = "-n flux-system get kustomization wiki";
+        let answers = [
+            fleet.live.try_kubectl(layer).await,
+            second.try_kubectl(layer).await,
+        ];
+        answers.iter().flatten().count()
+    };
+    fleet.merge("clusters/a/wiki.yaml", &layer("wiki"));
+    for _ in 0..3 {
+        fleet.apply().await.fails().says(&["did not start"]);
+        assert_eq!(deployed().await, 1);
+    }
+    fleet.merge(
+        "apps/wiki/page.yaml",
+        &config_map("default", "wiki", "mended"),
+    );
+    fleet.apply().await.succeeds();
+    assert_eq!(deployed().await, 2);
 }

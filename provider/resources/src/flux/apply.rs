@@ -79,7 +79,7 @@ where
         for (_, object) in sync.objects(&live, has_credentials) {
             cluster.apply(&object).await?;
         }
-        wait::until_ready(&cluster, &failed_before, self.cx.deadline).await?;
+        wait::until_ready(&cluster, &failed_before, self.cx.deadline_after_waits()).await?;
 
         // The old revision may have used them until now.
         for key in &obsolete {

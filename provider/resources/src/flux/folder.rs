@@ -68,8 +68,7 @@ fn scalars(node: &Node) -> Vec<&str> {
 }
 
 fn read(root: &Path, file: &str) -> Result<String, String> {
-    let bytes = fs::read(root.join(file)).map_err(|error| format!("`{file}`: {error}"))?;
-    Ok(String::from_utf8_lossy(&bytes).into_owned())
+    user_files::read(&root.join(file)).map_err(|error| format!("`{file}`: {error}"))
 }
 
 fn documents(root: &Path, file: &str) -> Result<Vec<Node>, String> {

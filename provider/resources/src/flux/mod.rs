@@ -116,6 +116,8 @@ impl Resource for FluxResource {
         prior: FluxModel,
         plan: FluxModel,
     ) -> Result<(FluxModel, Private), Diagnostics> {
+        let gate = &cx.provider_data.gate;
+        let turn = gate.enter(cx, &prior.name_at_gate()?).await?;
         let apply = Apply {
             cx,
             prior: Some(&prior),
@@ -123,6 +125,7 @@ impl Resource for FluxResource {
             revision,
         };
         let private = Box::pin(apply.run(&plan)).await?;
+        turn.pass();
         Ok((plan, private))
     }
 

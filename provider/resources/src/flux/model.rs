@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
-use tf_provider::{Model, Set, Timeouts, Value};
+use tf_provider::{Diagnostic, Model, Set, Timeouts, Value};
 
 use super::folder::Defined;
 use super::validators::{self, SecretValues};
@@ -81,6 +81,13 @@ pub(crate) struct FluxModel {
 
     #[block]
     pub(super) timeouts: Value<Timeouts>,
+}
+
+impl FluxModel {
+    /// Returns another name than the cluster has, because both can wait at the gate.
+    pub(super) fn name_at_gate(&self) -> Result<String, Diagnostic> {
+        Ok(format!("{} (Flux)", self.cluster_id.require("cluster_id")?))
+    }
 }
 
 /// A commit, and what its folder has.

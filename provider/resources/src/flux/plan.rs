@@ -7,9 +7,10 @@ use super::data_loss::{self, Change};
 use super::folder::{self, Folder, SETTINGS};
 use super::git;
 use super::model::{FluxModel, Private, Revision};
+use super::read::UNFINISHED;
 use super::sync::Target;
 use crate::provider_data::ProviderData;
-use crate::values::string_set;
+use crate::values::{string_set, strings};
 
 pub(super) fn validate(config: &FluxModel, diagnostics: &mut Diagnostics) {
     let (Some(fixed), false) = (config.fixed_values.known(), config.values.is_unknown()) else {
@@ -42,6 +43,9 @@ pub(super) async fn update(
         return Ok(None);
     }
     cx.label_warnings(prior.cluster_id.require("cluster_id")?);
+    if strings(&prior.drift).is_some_and(|drift| drift == [UNFINISHED]) {
+        cx.provider_data.gate.resumes(&prior.name_at_gate()?);
+    }
     check_fixed_values(prior, plan)?;
     plan.drift = Value::Known(Vec::new());
     let before = private.and_then(|private| private.revision.as_ref());

@@ -49,7 +49,7 @@ fn for_state((state, private): (ClusterModel, ClusterPrivate)) -> (ClusterModel,
 
 impl Resource for ClusterResource {
     const NAME: &'static str = "cluster";
-    const SCHEMA_VERSION: i64 = 0;
+    const SCHEMA_VERSION: i64 = 1;
     const PRIVATE_VERSION: u32 = 1;
     const RESUMES_CREATE: bool = true;
     const TIMEOUTS: DefaultTimeouts = DefaultTimeouts {
@@ -63,6 +63,15 @@ impl Resource for ClusterResource {
     type Model = ClusterModel;
     type Private = ClusterPrivate;
     type PlannedPrivate = PlannedPrivate;
+
+    /// Version 1 only adds optional attributes, which are null in older states.
+    fn upgrade(
+        &self,
+        version: i64,
+        state: serde_json::Map<String, serde_json::Value>,
+    ) -> Result<Option<serde_json::Map<String, serde_json::Value>>, Diagnostics> {
+        Ok((version == 0).then_some(state))
+    }
 
     fn validate(&self, config: &ClusterModel, diagnostics: &mut Diagnostics) {
         plan::config::validate(config, diagnostics);
