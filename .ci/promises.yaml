@@ -11,6 +11,10 @@ One apply creates a healthy cluster on each cloud:
   - creates_scales_and_destroys_on_docker
   - the_plan_reads_each_answer_about_public_buckets
 
+One apply deploys the platform and an app, and no revision deletes an unnamed volume:
+  - one_apply_deploys_the_platform_and_an_app
+  - a_folder_reaches_the_cluster_with_its_apply_and_loses_no_data
+
 The next apply resumes a killed one, without creating anything twice:
   - resumes_a_cluster_that_was_killed_halfway
   - resumes_an_update_on_docker_after_the_provider_was_killed

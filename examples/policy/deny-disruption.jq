@@ -37,6 +37,11 @@ def backup_store:
   (select(deletes and .before.keep_backups != true) | "the backups are deleted"),
   (select(lowers(.retention_days) or lowers(.noncurrent_days)) | "the backups expire sooner");
 
+# An entry counts only in the apply that adds it. Without one, the apply refuses to delete a claim.
+def flux:
+  (select(.after_unknown.accept_data_loss == true) | "the accepted losses are unknown"),
+  ((.after.accept_data_loss // []) - (.before.accept_data_loss // []) | "the claim \(.[]) may be deleted");
+
 # The resources of other providers that hold data, or a key to it.
 def holds_data:
   test("_bucket$|_secret$|_kms_(crypto_)?key$|_(volume|disk)$|^aws_route53_zone$|^google_dns_managed_zone$");
@@ -46,6 +51,7 @@ def violations:
   | .change
   | if $type == "inferadb_cluster" then cluster
     elif $type == "inferadb_fdb_backup" then backup_store
+    elif $type == "inferadb_flux" then flux
     else select(deletes and ($type | holds_data)) | "its data is deleted"
     end;
 
