@@ -109,6 +109,7 @@ resource "inferadb_cluster" "this" {
 
   # BEGIN attributes, which `make docs` derives from the provider
   accept_config_loss           = var.accept_config_loss
+  accept_image_loss            = var.accept_image_loss
   accept_volume_loss           = var.accept_volume_loss
   api_hostname                 = var.api_hostname
   ca_generation                = var.ca_generation
@@ -116,6 +117,7 @@ resource "inferadb_cluster" "this" {
   cloud_integration            = var.cloud_integration
   config_contract              = var.config_contract
   config_patches_wo            = var.config_patches_wo
+  config_patches_wo_version    = var.config_patches_wo_version
   credentials_in_state         = var.credentials_in_state
   delete_volumes               = var.delete_volumes
   deletion_protection          = var.deletion_protection

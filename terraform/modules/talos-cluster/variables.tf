@@ -300,8 +300,14 @@ variable "accept_config_loss" {
   default     = null
 }
 
+variable "accept_image_loss" {
+  description = "Parts of their image that the nodes may lose, as the plan lists them, such as `kernel_argument:lockdown`. An extension that you remove from `extensions` needs no entry. An entry counts only in the apply that adds it. On `metal`, set it in the block `machine`."
+  type        = set(string)
+  default     = null
+}
+
 variable "accept_volume_loss" {
-  description = "PersistentVolumeClaims that an update may leave without a node for their pods, as `NAMESPACE/NAME` or `NAMESPACE/*`. The data of a local volume is deleted with its node. For all other claims, such a plan fails."
+  description = "PersistentVolumeClaims that an update may leave without a node for their pods, as `NAMESPACE/NAME` or `NAMESPACE/*`. The data of a local volume is deleted with its node. For all other claims, such a plan fails. An entry counts only in the apply that adds it."
   type        = set(string)
   default     = null
 }
@@ -337,15 +343,21 @@ variable "config_contract" {
 }
 
 variable "config_patches_wo" {
-  description = "Patches with secrets, such as registry credentials, which Terraform does not store. They are applied after `config_patches`. Each plan compares them with the nodes, so they need no version. To remove them from the nodes, set `[]`."
+  description = "Patches with secrets, such as registry credentials, which Terraform does not store. They are applied after `config_patches`. A plan that can read the cluster's secrets compares them with the nodes. To remove them from the nodes, set `[]`."
   type        = list(string)
   default     = null
   ephemeral   = true
   sensitive   = true
 }
 
+variable "config_patches_wo_version" {
+  description = "Version of `config_patches_wo` in all blocks. Change it with the patches, so that a plan that cannot read the cluster's secrets shows their update. Other plans do not need it."
+  type        = number
+  default     = null
+}
+
 variable "credentials_in_state" {
-  description = "Whether to store `kubeconfig` and `talosconfig` in the state. Defaults to `false`."
+  description = "Whether to store `kubeconfig` and `talosconfig` in the state. Requires `secrets_in_state = true`. Defaults to `false`."
   type        = bool
   default     = null
 }
@@ -422,7 +434,7 @@ variable "oidc_issuer_url" {
 }
 
 variable "public_endpoint" {
-  description = "Whether the API load balancer has a public address. Always `true` in a region with `topology = \"public\"`. Defaults to `false` in a private region. To set it to `true` there, also set `kubernetes_api_allowed_cidrs` and `talos_api_allowed_cidrs`. Without a public address, Terraform needs a route to the region's network. You cannot change this attribute on an existing cluster. Only supported on AWS and Google Cloud."
+  description = "Whether the API load balancer has a public address. Always `true` in a region with `topology = \"public\"`. Defaults to `false` in a private region. Without a public address, Terraform needs a route to the region's network. You cannot change this attribute on an existing cluster. Only supported on AWS and Google Cloud."
   type        = bool
   default     = null
 }
@@ -440,7 +452,7 @@ variable "schematic_id" {
 }
 
 variable "secrets_in_state" {
-  description = "Whether the state has the cluster's CA keys and tokens. With `false`, the cloud's secret store has them, and plans also work for those who cannot read it. `false` is not supported on Docker. Defaults to `true`."
+  description = "Whether the state has the cluster's CA keys and tokens. With `false`, the cloud's secret store has them, and plans also work for those who cannot read it. Defaults to `false` for a new cluster, and to `true` on Docker, which has no secret store. An existing cluster keeps its value."
   type        = bool
   default     = null
 }
@@ -480,7 +492,7 @@ variable "gcp" {
 }
 
 variable "health_check" {
-  description = "Kubernetes objects that must be healthy before an update drains a node that is in service. The apply waits for them for `drain_timeout`."
+  description = "Kubernetes objects that must be healthy before an update drains a node that is in service. Those that were healthy before an update must also be healthy at its end. The apply waits for them for `drain_timeout`."
   type = list(object({
     api_version = string
     condition   = optional(string)

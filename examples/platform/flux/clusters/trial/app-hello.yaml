@@ -96,7 +96,9 @@ spec:
     - ../../optional/http-challenge/host
     - ../../optional/health-check/with-monitoring/with-cloud/with-first-host/host
   sourceRef: { kind: GitRepository, name: release }
-  dependsOn: [{ name: configs }]
+  dependsOn:
+    - name: configs
+    - { name: flux-system, readyExpr: "'inferadb.com/dns-checked' in self.metadata.annotations" }
   interval: 1h
   retryInterval: 1m
   timeout: 10m # for the DNS challenge of a new certificate

@@ -14,6 +14,7 @@ spec:
     - ../../../optional/http-challenge/controllers
     - ../../../optional/apps/controllers
     - ../../../optional/alerts/controllers
+    - ../../../optional/monitoring/with-cloud/controllers
     - ../../../optional/monitoring/with-apps/controllers
     - ../../../optional/alerts/with-apps/controllers
     - ../../../optional/alerts/with-webhook/controllers
