@@ -42,7 +42,10 @@ async fn one_apply_deploys_the_platform_and_an_app(kind: Kind) {
     }
     let root = fs::read_to_string(example.join("terraform/trial/main.tf")).unwrap();
     assert!(root.lines().count() <= 60);
-    let flux = format!("{{\npath = \"flux/clusters/trial\"\n{}\n}}", manifests());
+    let flux = format!(
+        "{{\npath = \"flux/clusters/trial\"\ntimeout = \"15m\"\n{}\n}}",
+        manifests()
+    );
     let root = (root.replace("10.60.0.0/16", &world.cidr()))
         .replace("203.0.113.7/32", "127.0.0.0/8")
         .replace("{ path = \"flux/clusters/trial\" }", &flux);

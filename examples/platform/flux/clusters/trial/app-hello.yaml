@@ -98,7 +98,6 @@ spec:
   sourceRef: { kind: GitRepository, name: release }
   dependsOn:
     - name: configs
-    - { name: flux-system, readyExpr: "'inferadb.com/dns-checked' in self.metadata.annotations" }
   interval: 1h
   retryInterval: 1m
   timeout: 10m # for the DNS challenge of a new certificate

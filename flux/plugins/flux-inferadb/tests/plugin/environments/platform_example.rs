@@ -66,13 +66,14 @@ fn for_module(name: &str, text: &str) -> Option<String> {
         .replace("kind: OCIRepository, name: flux-system", "kind: GitRepository, name: flux-system")
         // The record of a host needs the address that this apply creates.
         .replace(
-            ", { name: flux-system, readyExpr: \"'inferadb.com/dns-checked' in self.metadata.annotations\" }",
+            "    - { name: flux-system, readyExpr: \"'inferadb.com/dns-checked' in self.metadata.annotations\" }\n",
             "",
         )
         .replace(
             "annotations: { inferadb.com/external-host:",
             "annotations: { inferadb.com/wait: disabled, inferadb.com/external-host:",
         );
+    assert!(!text.contains("dns-checked"), "only the plugin sets that");
     if name == "cluster-settings.yaml" {
         let mut keys = keys_of_module();
         keys.extend(BUCKET_KEYS.map(str::to_owned));
