@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::objects::mappings;
-use crate::tree::{built_objects, objects_on_other_clouds};
+use crate::tree::{built_objects, objects_on_other_clouds, tree_files};
 
 /// The ConfigMaps with a fixed name, and why their pods need no restart.
 const RELOADED: [&str; 4] = [
@@ -40,4 +40,14 @@ fn no_pod_keeps_an_old_secret_or_config_map() {
         }
     }
     assert_eq!(kept, BTreeSet::new());
+}
+
+/// `secrets rotate` waits until the Secret has each property under its `secretKey`.
+#[test]
+fn the_secret_of_a_bucket_shows_which_key_it_has() {
+    let files = tree_files().into_iter();
+    for (name, text) in files.filter(|(_, text)| text.contains("key: bucket-")) {
+        let drops_properties = text.contains("template:") && !text.contains("mergePolicy: Merge");
+        assert!(!drops_properties, "{name}");
+    }
 }

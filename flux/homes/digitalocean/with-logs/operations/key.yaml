@@ -12,6 +12,7 @@ spec:
     name: ${SECRET_STORE}
   target:
     template:
+      mergePolicy: Merge # `secrets rotate` compares `id` and `secret` with the store
       data:
         credentials: |
           [default]
