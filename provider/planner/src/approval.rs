@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+use crate::addon::Addons;
 use crate::identity::MachineId;
-use crate::observation::Observation;
+use crate::observation::{ConfigChange, Observation};
 use crate::outline::Outline;
 use crate::plan::Plan;
 use crate::step::Step;
@@ -29,6 +30,8 @@ pub struct Approval {
     /// The spot and autoscaling pools that lose nodes.
     pools: BTreeSet<String>,
     interrupts_api: bool,
+    /// The add-ons that the plan saw as outdated.
+    addons: Addons,
     /// The paths of the settings that nodes may lose.
     pub removed_paths: BTreeSet<String>,
     /// Whether the plan ends before a step that exceeds the limit of disruption.
@@ -42,7 +45,10 @@ pub struct Approval {
 impl Approval {
     /// Approves the plan for this observation.
     pub fn of(observed: &Observation, plan: &Plan) -> Self {
-        let mut approval = Self::default();
+        let mut approval = Self {
+            addons: observed.outdated_addons(),
+            ..Self::default()
+        };
         for machine in &observed.machines {
             approval.known.insert(machine.id.clone());
             approval
@@ -123,6 +129,18 @@ impl Approval {
             machine.is_unhealthy &= self.unhealthy.contains(&machine.id);
         }
         observed.deferred_repairs = &self.unhealthy - &self.deleted;
+    }
+
+    /// Leaves an add-on to the next plan if this plan has not shown it, and no config changes it.
+    ///
+    /// For example, a plan without the cluster's secrets cannot see that Cilium is old, and only
+    /// adds a node. Its apply must not restart the network.
+    pub fn defer_addons(&self, observed: &mut Observation) {
+        for machine in &mut observed.machines {
+            if machine.config == ConfigChange::None {
+                machine.changed_addons = &machine.changed_addons & &self.addons;
+            }
+        }
     }
 
     /// Returns the disruptions of a later plan that are not approved, such as `reboot general-0`.

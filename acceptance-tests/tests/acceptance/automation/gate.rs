@@ -105,7 +105,7 @@ async fn an_update_ends_when_the_cluster_is_as_healthy_as_before(kind: Kind) {
         .await;
     failed.fails().says(&["less healthy", "kubeletVersion"]);
 
-    // The next apply has no steps, and compares with the time before the first one.
+    // The next apply changes no node, and compares with the time before the first one.
     set_available(&cluster.workspace, 0).await;
     let failed = cluster.configure(upgraded(check(KUBERNETES))).apply().await;
     failed

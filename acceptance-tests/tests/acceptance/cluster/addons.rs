@@ -114,7 +114,12 @@ async fn cilium_follows_the_provider_unless_helm_manages_it(kind: Kind) {
     write(&format!("{supplied}[0]"));
     workspace.plan().await.unwrap().is_empty_plan();
 
-    // Earlier releases have also updated the machine config alone.
+    // Earlier releases have also updated the machine config alone. An apply leaves that to the
+    // next plan, if its own plan has not shown it.
+    let tagged = patched(&world, &supplied)
+        .with_cluster(|cluster| cluster.extra = "tags = { team = \"a\" }".to_owned());
+    workspace.write("main.tf", &tagged.hcl()).unwrap();
+    workspace.plan().await.unwrap().has_changes();
     let pod = json!({ "spec": { "containers": [{ "name": "cilium-agent", "image": EARLIER }] } });
     kubernetes::patch(
         &workspace,
@@ -122,6 +127,7 @@ async fn cilium_follows_the_provider_unless_helm_manages_it(kind: Kind) {
         &json!({ "spec": { "template": pod } }),
     )
     .await;
+    workspace.apply_plan().await.unwrap().succeeds();
     let plan = workspace.plan().await.unwrap().has_changes();
     plan.warns(&["1. Update and restart Cilium"]);
     let adopted =

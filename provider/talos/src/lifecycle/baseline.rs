@@ -19,6 +19,18 @@ pub struct Baseline {
     replicas: BTreeMap<String, Availability>,
     /// The keys of the health checks that passed.
     passed_checks: BTreeSet<String>,
+    /// Whether the nodes are updated, and only the comparison has not succeeded yet.
+    #[serde(default)]
+    pub is_due: bool,
+}
+
+impl Baseline {
+    /// Demands nothing of the Deployments and StatefulSets in a namespace.
+    pub fn excuse(&mut self, namespace: &str) {
+        let prefixes = ["Deployment", "StatefulSet"].map(|kind| format!("{kind} `{namespace}/"));
+        self.replicas
+            .retain(|name, _| !prefixes.iter().any(|prefix| name.starts_with(prefix)));
+    }
 }
 
 impl Operation<'_> {
@@ -38,6 +50,7 @@ impl Operation<'_> {
             Ok(Check::Ready(Baseline {
                 replicas,
                 passed_checks,
+                is_due: false,
             }))
         };
         self.within(READ_TIMEOUT)
@@ -75,5 +88,27 @@ impl Operation<'_> {
         let mut passed = checks.to_vec();
         passed.retain(|check| baseline.passed_checks.contains(&check.key()));
         self.wait_for_health_checks(&passed).await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_excuse_covers_only_its_namespace_and_no_daemon_set() {
+        let kept = ["DaemonSet `cache/agent`", "StatefulSet `cache-eu/data`"];
+        let excused = ["Deployment `cache/web`", "StatefulSet `cache/data`"];
+        let pods = Availability {
+            available: 1,
+            desired: 1,
+        };
+        let names = kept.into_iter().chain(excused);
+        let mut baseline = Baseline {
+            replicas: names.map(|name| (name.to_owned(), pods)).collect(),
+            ..Baseline::default()
+        };
+        baseline.excuse("cache");
+        assert_eq!(Vec::from_iter(baseline.replicas.keys()), kept);
     }
 }

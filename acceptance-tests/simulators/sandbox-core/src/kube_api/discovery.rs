@@ -71,10 +71,10 @@ fn resources(group_version: &str) -> Json {
         .filter(|resource| resource.api_version() == group_version);
     let mut resources = Vec::new();
     for resource in served {
-        let verbs: &[&str] = if resource.is_writable() {
+        let verbs: &[&str] = if resource.is_deletable() {
             &["delete", "get", "list", "patch", "update", "watch"]
         } else {
-            &["get", "list", "watch"]
+            &["get", "list", "patch", "update", "watch"]
         };
         let mut entry = json!({
             "name": resource.plural(),

@@ -129,8 +129,8 @@ impl Resource {
         )
     }
 
-    /// Whether clients can change the objects.
-    pub(super) fn is_writable(self) -> bool {
+    /// Whether clients can delete the objects. Nothing here would empty a namespace.
+    pub(super) fn is_deletable(self) -> bool {
         self != Self::Namespaces
     }
 }

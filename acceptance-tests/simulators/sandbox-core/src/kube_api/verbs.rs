@@ -80,7 +80,6 @@ fn on_objects(
             message,
         ));
     }
-    let changeable = objects.resource.is_writable();
     match (verb, objects.part) {
         ("get", None | Some(Part::Status)) => {
             let object = cluster
@@ -95,15 +94,15 @@ fn on_objects(
             }
             Ok(Reply::Json(StatusCode::OK, object))
         }
-        ("patch", None) if changeable && request.content_type() == apply::CONTENT_TYPE => {
+        ("patch", None) if request.content_type() == apply::CONTENT_TYPE => {
             let (code, object) = cluster.change(|store| apply::apply(store, request, &key))?;
             Ok(Reply::Json(code, object))
         }
-        ("patch" | "update", None | Some(Part::Status)) if changeable => {
+        ("patch" | "update", None | Some(Part::Status)) => {
             let object = cluster.change(|store| update(store, request, &key, objects.part))?;
             Ok(Reply::Json(StatusCode::OK, object))
         }
-        ("delete", None) if changeable => {
+        ("delete", None) if objects.resource.is_deletable() => {
             let options = request.json()?;
             let answer =
                 cluster.change(|store| delete(store, &key, &options, request.dry_run()))?;

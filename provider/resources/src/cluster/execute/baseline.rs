@@ -19,7 +19,7 @@ pub(crate) async fn record_baseline(
 ) -> Result<Baseline, Diagnostics> {
     let is_down =
         matches!(run.mode, Mode::Update { facts: Some(facts), .. } if !facts.api_responds);
-    let baseline = match earlier {
+    let mut baseline = match earlier {
         Some(earlier) => earlier,
         // The update may be what repairs the API, so it does not wait for the API.
         None if is_down => Baseline::default(),
@@ -39,6 +39,12 @@ pub(crate) async fn record_baseline(
             })
         }
     };
+    // The pod of a lost volume stays pending until the user deletes its claim.
+    if let Some(prior) = run.prior() {
+        for namespace in run.spec.accepted_volume_loss(prior).namespaces() {
+            baseline.excuse(namespace);
+        }
+    }
     run.recorder
         .update(|_, private| private.baseline = Some(baseline.clone()));
     Ok(baseline)
@@ -49,6 +55,11 @@ pub(crate) async fn wait_for_baseline(
     keyring: &Keyring,
     baseline: &Baseline,
 ) -> Result<(), Diagnostics> {
+    run.recorder.update(|_, private| {
+        if let Some(recorded) = &mut private.baseline {
+            recorded.is_due = true;
+        }
+    });
     let cluster = run.label();
     let progress = |line: &str| {
         tracing::info!(target: provider_requests::PROGRESS_TARGET, "{cluster}: {line}");
@@ -63,10 +74,10 @@ pub(crate) async fn wait_for_baseline(
     waited.map_err(|error| {
         let summary = format!("Cluster `{}` is less healthy than before its update", run.spec.id);
         let detail = format!(
-            "{error}\n\nThe nodes were updated, and no further cluster starts. Revert the change or \
-             repair the workloads, and apply again. If they only need more time, set \
-             `drain_timeout`. To accept them as they are, apply with `{SKIP_GATE}=true`, and select \
-             this cluster with `-target`."
+            "{error}\n\nThe nodes were updated, and no further cluster starts. Repair the \
+             workloads, or revert the change if it can be undone, and apply again. If they only need \
+             more time, set `drain_timeout`. To accept them as they are, apply with \
+             `{SKIP_GATE}=true`, and select this cluster with `-target`."
         );
         Diagnostic::error(summary).detail(detail).into()
     })

@@ -297,7 +297,10 @@ async fn observe(
     }
     match run.mode {
         Mode::Create { .. } => Approval::default().defer_repairs(&mut observation),
-        Mode::Update { approval, .. } => approval.defer_repairs(&mut observation),
+        Mode::Update { approval, .. } => {
+            approval.defer_repairs(&mut observation);
+            approval.defer_addons(&mut observation);
+        }
     }
     Ok(Observed {
         machines,

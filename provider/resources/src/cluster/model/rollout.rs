@@ -51,6 +51,19 @@ impl Rollout {
         }
     }
 
+    /// Returns the value for an update that only repeats the final check of the last one.
+    pub(crate) fn final_check(prior: &Value<Self>) -> Self {
+        let number = Self::next_number(prior);
+        let step = format!(
+            "Rollout {number}, step 1. Wait until the cluster is as healthy as before its last update"
+        );
+        Self {
+            number: number.into(),
+            steps: vec![step.as_str().into()].into(),
+            ..Self::empty(prior)
+        }
+    }
+
     /// Says whether the plan of an update has read the nodes. Without steps, all else stays as the
     /// last update has left it, so that the plan does not list those steps as removed.
     pub(crate) fn set_assumed(&mut self, is_assumed: bool) {

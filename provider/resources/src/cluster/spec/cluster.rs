@@ -73,6 +73,11 @@ pub(crate) struct Rollout {
 pub(crate) struct ObjectNames(pub(super) BTreeSet<String>);
 
 impl ObjectNames {
+    pub(crate) fn namespaces(&self) -> impl Iterator<Item = &str> {
+        let names = self.0.iter();
+        names.filter_map(|name| Some(name.split_once('/')?.0))
+    }
+
     pub(crate) fn contains(&self, name: &str) -> bool {
         let namespace = name
             .split_once('/')

@@ -181,6 +181,8 @@ pub(super) async fn update(
     let is_replaced =
         is_moved || plan.pod_cidr != prior.pod_cidr || plan.service_cidr != prior.service_cidr;
     if is_replaced {
+        // No update follows, so the other clusters must not wait for one.
+        cx.provider_data.gate.cancel(prior.id.require("id")?);
         // `read` does this too, but Terraform does not call it with `-refresh=false`.
         cx.provider_data
             .planned

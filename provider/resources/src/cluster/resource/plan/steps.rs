@@ -140,6 +140,13 @@ pub(super) async fn plan_steps(
                 .detail(detail),
         );
     }
+    // Otherwise, the plan after a failed final check would be empty, and its apply would let the
+    // same change into the next cluster.
+    let baseline = private.and_then(|private| private.baseline.as_ref());
+    let is_check_due = baseline.is_some_and(|baseline| baseline.is_due);
+    if is_check_due && steps.steps.is_empty() {
+        plan.rollout = Rollout::final_check(&prior.rollout).into();
+    }
     warn_about_result(cx, spec, &steps.warnings, Some(facts));
     warn_about_workloads(cx, spec, &steps, facts);
     if is_partial {
@@ -185,7 +192,7 @@ pub(super) async fn plan_steps(
     if zones.is_none() && !is_unchanged {
         plan.rollout = Value::unknown();
     }
-    Ok((!steps.steps.is_empty()).then_some(approval))
+    Ok((is_check_due || !steps.steps.is_empty()).then_some(approval))
 }
 
 /// Checks the zones of a new cluster.
