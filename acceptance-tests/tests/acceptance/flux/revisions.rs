@@ -274,6 +274,11 @@ async fn deletes_a_claim_only_by_name(fleet: &Fleet) {
     fleet.configure("again", "");
     fleet.apply().await.succeeds();
 
+    git(&fleet.checkout.path, "push origin main:other");
+    fleet.configure("again", "branch = \"other\"");
+    fleet.plan().await.fails().says(&[accept]);
+    fleet.configure("again", "");
+
     fleet.merge(
         SHOP_LAYER,
         &layer("shop").replace("./apps/shop", "./apps/empty"),
@@ -306,6 +311,13 @@ async fn a_broken_revision_fails_until_it_is_mended(kind: Kind) {
     for _ in 0..2 {
         (fleet.apply().await.fails()).says(&["flux-system/wiki", "path not found"]);
     }
+    // After a failure, the state does not know what the cluster runs.
+    fleet.merge(
+        SHOP_LAYER,
+        &(layer("shop") + "  targetNamespace: default\n"),
+    );
+    fleet.apply().await.fails().says(&["deletes data"]);
+    fleet.merge(SHOP_LAYER, &layer("shop"));
     fleet.merge(
         "apps/wiki/page.yaml",
         &config_map("default", "wiki", "mended"),

@@ -15,7 +15,7 @@ use super::model::Revision;
 use super::object::{
     CLAIM, GIT_SOURCE, HELM_RELEASE, Id, KUSTOMIZATION, NAMESPACE, Object, Objects,
 };
-use super::sync::{Target, live_commit, root_id};
+use super::sync::{ROOT, Target, live_commit, root_id};
 
 /// The kinds that [`Change::check`] needs, from all namespaces.
 pub(super) const KINDS: [Kind<'_>; 5] = [GIT_SOURCE, KUSTOMIZATION, HELM_RELEASE, NAMESPACE, CLAIM];
@@ -56,7 +56,7 @@ impl Change<'_> {
         let error = Diagnostic::error("The revision deletes data").at(path!("accept_data_loss"));
         Err(error.detail(format!(
             "Flux would delete these volume claims, because the folder no longer has the object \
-             that they belong to, or gives it another name, source or path:\n\n{lines}\nNothing \
+             that they belong to, or that object gets another name, source, branch or path:\n\n{lines}\nNothing \
              was changed. To keep the data, revert that change. To delete it, {first}add this \
              line:\n\n  accept_data_loss = {claims:?}"
         )))
@@ -68,7 +68,18 @@ impl Change<'_> {
             return BTreeMap::new();
         };
         let mut losses = BTreeMap::new();
-        for removed in root.inventory().filter(|id| self.removes(live, root, id)) {
+        let mut causes: Vec<Id> = (root.inventory())
+            .filter(|id| self.removes(live, root, id))
+            .collect();
+        // What another repository or branch has is unknown, so each reader may lose its objects.
+        let branch = Id::of_flux(GIT_SOURCE, ROOT);
+        if (live.get(&branch)).is_some_and(|source| self.sync.moves(source)) {
+            let readers = live.iter().filter(|(id, object)| {
+                id.kind == KUSTOMIZATION.name && object.source().as_ref() == Some(&branch)
+            });
+            causes.extend(readers.map(|(id, _)| id.clone()));
+        }
+        for removed in causes {
             let deleted = deleted_with(live, &removed);
             let claims = live.iter().filter(|(id, _)| id.kind == CLAIM.name);
             let lost = claims.filter(|(id, claim)| goes_with(id, claim, &deleted));
@@ -79,17 +90,13 @@ impl Change<'_> {
 
     /// Returns whether the change takes away an object that the root Kustomization has applied.
     fn removes(&self, live: &Objects, root: &Object, id: &Id) -> bool {
-        let path_of = |object: &Object| object.spec["path"].as_str().map(folder::normal);
+        let path = root.spec["path"].as_str().map(folder::normal);
+        let has_same_path = path.as_ref() == Some(&self.sync.path);
         let Some(after) = self.after else {
             // The content of a branch is unknown, so only the same folder is known to be harmless.
-            let source = root.source().and_then(|source| live.get(&source));
-            return path_of(root).as_ref() != Some(&self.sync.path)
-                || source
-                    .is_some_and(|source| source.is_ours() && source.spec["url"] != self.sync.url);
+            return !has_same_path;
         };
-        if live_commit(live) == Some(&*after.commit)
-            && path_of(root).as_ref() == Some(&self.sync.path)
-        {
+        if has_same_path && live_commit(live) == Some(&*after.commit) {
             return false;
         }
         let is_named = |kind: &str, name: &str| kind == id.kind && name == id.name;
@@ -107,9 +114,17 @@ impl Change<'_> {
             let mut gone = before.objects.difference(&after.objects);
             return gone.any(|object| may_be(&object.kind, &object.name));
         }
-        let live_path = live.get(id).and_then(path_of);
-        let mut objects = after.objects.iter();
-        !objects.any(|object| is_named(&object.kind, &object.name) && object.path == live_path)
+        let spec = live.get(id).map(|object| &object.spec);
+        let identity =
+            spec.map(|spec| folder::identity(|key| spec.pointer(&format!("/{key}"))?.as_str()));
+        !after.objects.iter().any(|object| {
+            is_named(&object.kind, &object.name)
+                && object.renames.is_none()
+                && (id.namespace.is_empty() || object.namespace.as_ref() == Some(&id.namespace))
+                && identity
+                    .as_ref()
+                    .is_none_or(|identity| *identity == object.spec)
+        })
     }
 }
 

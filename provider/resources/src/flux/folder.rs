@@ -16,16 +16,39 @@ pub(super) const SETTINGS: &str = "cluster-settings";
 
 const KUSTOMIZATION_FILES: [&str; 3] = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 
-/// An object in the folder.
+/// The fields of `spec` that make Flux replace all that a Kustomization or a HelmRelease has applied.
+const IDENTITY: [&str; 5] = [
+    "path",
+    "sourceRef/name",
+    "targetNamespace",
+    "releaseName",
+    "storageNamespace",
+];
+
+/// An object in the folder. If a field differs, Flux takes it for another object.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) struct Defined {
     pub(super) kind: String,
+    pub(super) namespace: Option<String>,
     pub(super) name: String,
-    /// `spec.path`, if it has one.
-    pub(super) path: Option<String>,
-    /// A digest of the other fields that make it another object for Flux, or make Flux replace
-    /// all that it has applied.
-    pub(super) identity: String,
+    /// Its fields of [`IDENTITY`].
+    pub(super) spec: BTreeMap<String, String>,
+    /// A digest of the settings of kustomize that may rename or remove it.
+    pub(super) renames: Option<String>,
+}
+
+/// What the kustomizations above a file do to its objects.
+#[derive(Clone, Default)]
+struct Transformers {
+    namespace: Option<String>,
+    /// Prefixes, suffixes, and patches that delete.
+    renames: String,
+}
+
+/// Returns the fields of [`IDENTITY`] that a `spec` has.
+pub(super) fn identity<'a>(field: impl Fn(&str) -> Option<&'a str>) -> BTreeMap<String, String> {
+    let entry = |key: &&str| Some(((*key).to_owned(), normal(field(key)?)));
+    IDENTITY.iter().filter_map(entry).collect()
 }
 
 #[derive(Debug, Default)]
@@ -80,7 +103,7 @@ impl Folder {
     pub(super) fn read(root: &Path, path: &str) -> Result<Self, String> {
         let mut folder = Self::default();
         folder.add_input(path);
-        folder.add(root, path, "")?;
+        folder.add(root, path, &Transformers::default())?;
         Ok(folder)
     }
 
@@ -91,15 +114,14 @@ impl Folder {
         }
     }
 
-    /// Adds a file or a directory. `renames` has the settings of the kustomizations above it that
-    /// rename or remove objects.
-    fn add(&mut self, root: &Path, path: &str, renames: &str) -> Result<(), String> {
+    /// Adds a file or a directory.
+    fn add(&mut self, root: &Path, path: &str, above: &Transformers) -> Result<(), String> {
         if !self.visited.insert(path.to_owned()) {
             return Ok(());
         }
         if !root.join(path).is_dir() {
             for object in documents(root, path)? {
-                self.add_object(path, &object, renames);
+                self.add_object(path, &object, above);
             }
             return Ok(());
         }
@@ -107,7 +129,7 @@ impl Folder {
         if let Some(file) = files.iter().find(|file| root.join(file).is_file()) {
             let mut kustomizations = documents(root, file)?.into_iter();
             return kustomizations
-                .try_for_each(|document| self.add_kustomization(root, path, &document, renames));
+                .try_for_each(|document| self.add_kustomization(root, path, &document, above));
         }
         // Flux then lists all YAML files, and all directories.
         let unreadable = |error| format!("`{path}`: {error}");
@@ -117,7 +139,7 @@ impl Folder {
             let is_yaml = matches!(name.rsplit_once('.'), Some((_, "yaml" | "yml")));
             let is_directory = entry.file_type().map_err(unreadable)?.is_dir();
             if is_yaml || is_directory && !name.starts_with('.') {
-                self.add(root, &normal(&format!("{path}/{name}")), renames)?;
+                self.add(root, &normal(&format!("{path}/{name}")), above)?;
             }
         }
         Ok(())
@@ -128,7 +150,7 @@ impl Folder {
         root: &Path,
         directory: &str,
         kustomization: &Node,
-        renames: &str,
+        above: &Transformers,
     ) -> Result<(), String> {
         let of = |keys: &[&str]| -> Vec<&str> {
             let nodes = keys.iter().filter_map(|key| kustomization.get(key));
@@ -143,15 +165,19 @@ impl Folder {
             let path = normal(&format!("{directory}/{reference}"));
             root.join(&path).exists().then_some(path)
         };
-        let mut renames = renames.to_owned();
-        for key in ["namespace", "namePrefix", "nameSuffix"] {
-            renames.extend(text(kustomization, &[key]).map(|value| format!("{key}={value};")));
+        let mut below = above.clone();
+        let namespace = text(kustomization, &["namespace"]).map(str::to_owned);
+        below.namespace = below.namespace.or(namespace);
+        for key in ["namePrefix", "nameSuffix"] {
+            below
+                .renames
+                .extend(text(kustomization, &[key]).map(|value| format!("{key}={value};")));
         }
         for patch in of(&["patches", "patchesStrategicMerge"]) {
             let file = existing(patch).and_then(|file| read(root, &file).ok());
             let patch = file.as_deref().unwrap_or(patch);
             if patch.contains("$patch") && patch.contains("delete") {
-                renames.push_str(patch);
+                below.renames.push_str(patch);
             }
         }
         for path in scalars(kustomization).into_iter().filter_map(existing) {
@@ -159,10 +185,10 @@ impl Folder {
         }
         let included = of(&["resources", "bases", "components"]).into_iter();
         let mut included = included.filter_map(existing);
-        included.try_for_each(|path| self.add(root, &path, &renames))
+        included.try_for_each(|path| self.add(root, &path, &below))
     }
 
-    fn add_object(&mut self, file: &str, object: &Node, renames: &str) {
+    fn add_object(&mut self, file: &str, object: &Node, above: &Transformers) {
         let (Some(kind), Some(name)) =
             (text(object, &["kind"]), text(object, &["metadata", "name"]))
         else {
@@ -180,20 +206,15 @@ impl Folder {
             }
             _ => {}
         }
-        let fields: [&[&str]; 5] = [
-            &["metadata", "namespace"],
-            &["spec", "sourceRef", "name"],
-            &["spec", "targetNamespace"],
-            &["spec", "releaseName"],
-            &["spec", "storageNamespace"],
-        ];
-        let fields = fields.map(|path| text(object, path).unwrap_or_default());
-        let digest = Sha256::digest(format!("{};{renames}", fields.join(";")));
+        let field = |key: &str| text(object.get("spec")?, &Vec::from_iter(key.split('/')));
+        let namespace = (above.namespace.as_deref()).or(text(object, &["metadata", "namespace"]));
+        let digest = || hex::encode(&Sha256::digest(&above.renames)[..8]);
         self.objects.insert(Defined {
             kind: kind.to_owned(),
+            namespace: namespace.map(str::to_owned),
             name: name.to_owned(),
-            path: text(object, &["spec", "path"]).map(normal),
-            identity: hex::encode(&digest[..8]),
+            spec: identity(field),
+            renames: (!above.renames.is_empty()).then(digest),
         });
     }
 }

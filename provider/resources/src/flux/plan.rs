@@ -50,12 +50,13 @@ pub(super) async fn update(
     plan.drift = Value::Known(Vec::new());
     let before = private.and_then(|private| private.revision.as_ref());
     // The commits of another repository or branch say nothing about this one.
-    let comparable = before.filter(|_| plan.url == prior.url && plan.branch == prior.branch);
-    let after = plan_revision(cx, comparable, plan).await?;
-    let only_adds = match (before, &after) {
-        (Some(before), Some(after)) => before.objects.is_subset(&after.objects),
-        _ => plan.url == prior.url && plan.path == prior.path && after.is_none(),
-    };
+    let has_same_source = plan.url == prior.url && plan.branch == prior.branch;
+    let after = plan_revision(cx, before.filter(|_| has_same_source), plan).await?;
+    let only_adds = has_same_source
+        && match (before, &after) {
+            (Some(before), Some(after)) => before.objects.is_subset(&after.objects),
+            _ => plan.path == prior.path && after.is_none(),
+        };
     if cx.is_config_known && !only_adds {
         let sync = Target::of(plan)?;
         let change = Change {

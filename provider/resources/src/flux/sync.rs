@@ -29,7 +29,7 @@ pub(super) const ROLLOUT: &str = "terraform-rollout";
 
 /// What the configuration asks Flux to sync.
 pub(super) struct Target<'a> {
-    pub(super) url: &'a str,
+    url: &'a str,
     branch: &'a str,
     pub(super) path: String,
     /// `None` follows the branch.
@@ -81,6 +81,22 @@ impl<'a> Target<'a> {
     fn source_name(&self) -> String {
         let pinned = |commit| format!("{PINNED_PREFIX}{commit:.12}");
         self.commit.map_or_else(|| ROOT.to_owned(), pinned)
+    }
+
+    /// Returns whether an apply points this live source to another repository or branch.
+    pub(super) fn moves(&self, source: &Object) -> bool {
+        // HTTPS and SSH reach the same repository.
+        let repository = |url: &str| {
+            let place = url.split_once("://").map_or(url, |(_, place)| place);
+            let place = place.split_once('@').map_or(place, |(_, place)| place);
+            place
+                .trim_end_matches('/')
+                .trim_end_matches(".git")
+                .to_owned()
+        };
+        let is_same = source.spec["url"].as_str().map(repository) == Some(repository(self.url))
+            && source.spec["ref"]["branch"] == self.branch;
+        source.is_ours() && !is_same
     }
 
     /// Returns the sources of other revisions.

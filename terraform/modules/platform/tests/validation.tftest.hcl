@@ -29,6 +29,7 @@ variables {
   git_url                       = "https://git.example.com/deploy.git"
   flux                          = { path = "flux/clusters/trial" }
   digitalocean_controller_token = "token"
+  secrets                       = {}
 }
 
 run "refuses_a_cloud_without_allow_lists" {

@@ -1,4 +1,4 @@
-# The manifests of hello. They are yours, and Flux applies each change when you run `flux inferadb bootstrap dev`.
+# The manifests of hello. They are yours, and Flux applies each change at the merge.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: hello

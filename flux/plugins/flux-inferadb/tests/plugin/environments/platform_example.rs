@@ -133,6 +133,7 @@ fn generate(
                 url.trim_end_matches(".git"),
                 "https://github.com/inferadb/deploy",
             )
+            .replace("when you run `flux inferadb bootstrap dev`", "at the merge")
             .replace(
                 "from `flux inferadb secrets set`",
                 "from `secrets` of the module",
