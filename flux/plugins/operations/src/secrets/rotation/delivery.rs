@@ -15,6 +15,31 @@ use crate::output::duration::format_time;
 use crate::output::progress::{Poll, Step, wait_until};
 use crate::secrets::secret_store::Properties;
 
+impl SecretCopy<'_> {
+    /// A template replaces the plain values with texts around them, such as a file of credentials or a
+    /// longer URL.
+    fn is_current(&self, secret: &Object, version: &Properties) -> bool {
+        let template = &self.external_secret.0["spec"]["target"]["template"];
+        let texts = template["data"].as_object();
+        let texts = texts.filter(|_| template["mergePolicy"] != "Merge");
+        let has = |key: &str, wanted: &str| match texts {
+            None => secret
+                .secret_value(key)
+                .is_some_and(|value| *value == wanted.as_bytes()),
+            Some(texts) => texts
+                .keys()
+                .filter_map(|key| secret.secret_value(key))
+                .any(|text| {
+                    str::from_utf8(&text).is_ok_and(|text| text.contains(wanted.trim_suffix('/')))
+                }),
+        };
+        self.fields.iter().all(|(key, property)| {
+            let wanted = version.get(*property);
+            wanted.is_some_and(|wanted| has(key, wanted.expose()))
+        })
+    }
+}
+
 impl Site<'_> {
     /// Brings the Secrets and certificates to the version that the store has.
     pub(crate) async fn deliver(
@@ -48,13 +73,7 @@ impl Site<'_> {
         let namespace = copy.external_secret.namespace();
         let name = copy.external_secret.name();
         let secret = self.api.get(kinds::SECRET, namespace, copy.secret).await?;
-        let is_current = |(key, property): &(&str, &str)| {
-            let value = secret.as_ref().and_then(|secret| secret.secret_value(key));
-            value
-                .zip(version.get(*property))
-                .is_some_and(|(value, wanted)| *value == wanted.expose().as_bytes())
-        };
-        if copy.fields.iter().all(is_current) {
+        if secret.is_some_and(|secret| copy.is_current(&secret, version)) {
             return Ok(Poll::Done(()));
         }
         // Force a sync at every check, because the store's copy in this region can still be behind.
@@ -116,5 +135,38 @@ impl Site<'_> {
             "Certificate {} is being issued",
             current.qualified_name()
         )))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::secrets::secret_store::manifest;
+
+    fn properties(name: &str, value: &str) -> Properties {
+        Properties::from([(name.to_owned(), value.to_owned().into())])
+    }
+
+    #[test]
+    fn finds_a_value_in_the_text_of_a_template() {
+        let file = json!({ "data": { "file": "key = {{ .id }}" } });
+        let merged = json!({ "mergePolicy": "Merge", "data": file["data"] });
+        for (template, key, value, is_current) in [
+            (&json!(null), "id", "new", true),
+            (&json!(null), "id", "newer", false),
+            (&file, "file", "key = new", true),
+            (&file, "file", "key = old", false),
+            (&merged, "id", "new", true),
+            (&merged, "file", "key = new", false),
+        ] {
+            let copy = SecretCopy {
+                external_secret: &Object(json!({ "spec": { "target": { "template": template } } })),
+                secret: "key",
+                fields: vec![("id", "id")],
+            };
+            let secret = Object(manifest(&json!({}), &properties(key, value)));
+            let version = properties("id", "new");
+            assert_eq!(copy.is_current(&secret, &version), is_current, "{value}");
+        }
     }
 }
