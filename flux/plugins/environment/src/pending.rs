@@ -71,7 +71,11 @@ fn read_values(tree: &Tree, name: &str) -> Result<(Json, BTreeMap<String, Deploy
     if !tree.has_file(&file) {
         return Ok(Default::default());
     }
-    let mut values = crate::read_values(&file, &tree.text(&file)?)?;
+    // A commit can have a second document or a repeated key, which earlier releases have ignored.
+    // That must not fail the plan of the change that removes it.
+    let text = tree.text(&file)?;
+    let mut values = crate::read_values(&file, &text)
+        .or_else(|_| crate::yaml_edit::parse(&file, &text).map(|node| node.to_json()))?;
     migration::identify(tree, name, None, &mut values);
     user_patches::add(tree, name, &mut values);
     let regions = deployed::read_applied(tree, name, &values)?;
@@ -223,10 +227,11 @@ impl Environment {
             })
     }
 
-    /// Fails if a key has changed in a way that its declaration does not allow, or if the change
-    /// adds a risk that the file does not accept.
+    /// Fails if a key has changed in a way that its declaration does not allow, if the database's
+    /// nodes are too small, or if the change adds a risk that the file does not accept.
     pub fn check_changes(&self) -> Result<()> {
         let Some((region, refusal)) = self.refusals().next() else {
+            self.check_database_memory()?;
             return self.check_new_risks();
         };
         Err(EnvironmentError::Usage(format!(

@@ -5,7 +5,6 @@ use inferadb_terminal::PAGES;
 use ipnet::Ipv4Net;
 use serde_json::Value as Json;
 
-use super::memory::memory_gib;
 use super::{apps, components};
 use crate::settings::{
     Checked, CiTool, Component, Failover, Home, Problem, Profile, Redundancy, Region, Settings,
@@ -17,8 +16,6 @@ const MAX_NAME: usize = 19;
 /// The provider shortens longer IDs with a hash, which Flux cannot compute.
 const MAX_CLUSTER_ID_ON_GCP: usize = 32;
 const DATABASE_TAINT: &str = "dedicated=database:NoSchedule";
-/// Three pods of 3 GiB (`flux/database/shared/resources.yaml`), Talos, and the DaemonSets.
-const DATABASE_MEMORY_GIB: u32 = 12;
 
 /// Checks the name of an environment, which becomes part of paths and of names in the cloud.
 pub(crate) fn check_name(name: &str) -> Result<(), String> {
@@ -374,16 +371,6 @@ fn check_pools(settings: &Settings, region: &Region) -> Checked {
             let message = format!("FoundationDB's pods do not tolerate `{taint}`. Remove it.");
             return Err(Problem::new(&path, message));
         }
-        let memory = memory_gib(region.cloud, &pool.machine_type);
-        require(
-            !settings.profile.is_full() || memory.is_none_or(|gib| gib >= DATABASE_MEMORY_GIB),
-            &[&path[..], &["machine_type"]].concat(),
-            format!(
-                "`{}` cannot hold FoundationDB's three pods. Give the pool `database` a \
-                 `machine_type` with at least {DATABASE_MEMORY_GIB} GiB of memory.",
-                pool.machine_type
-            ),
-        )?;
     } else {
         require(
             !settings.has_database() || !settings.profile.is_full(),

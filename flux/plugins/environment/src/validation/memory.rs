@@ -1,9 +1,42 @@
-//! The memory of a machine type, as far as its name tells.
+//! Whether the database's nodes have enough memory, as far as the name of their type tells.
 
 use clouds::ProviderType;
 
+use crate::environment::Environment;
+use crate::error::{EnvironmentError, Result};
+use crate::names::DATABASE_LAYER;
+use crate::user_patches;
+
+/// Three pods of 3 GiB (`flux/database/shared/resources.yaml`), Talos, and the DaemonSets.
+const DATABASE_GIB: u32 = 12;
+
+impl Environment {
+    /// This is no rule of the file, because it must not keep `destroy` from reading the file. The
+    /// user's patches can give the pods other requests.
+    pub(crate) fn check_database_memory(&self) -> Result<()> {
+        let is_patched = !self.values[user_patches::KEY][DATABASE_LAYER].is_null();
+        if is_patched || !self.profile().is_full() {
+            return Ok(());
+        }
+        for region in self.regions() {
+            if let Some(pool) = region.worker_pools.get("database")
+                && memory_gib(region.cloud, &pool.machine_type)
+                    .is_some_and(|gib| gib < DATABASE_GIB)
+            {
+                return Err(EnvironmentError::Usage(format!(
+                    "`{}` cannot hold FoundationDB's three pods. Give \
+                     `regions.{}.worker_pools.database` a `machine_type` with at least \
+                     {DATABASE_GIB} GiB of memory.",
+                    pool.machine_type, region.name
+                )));
+            }
+        }
+        Ok(())
+    }
+}
+
 /// Returns GiB, or `None` for a name of another form.
-pub(super) fn memory_gib(cloud: ProviderType, machine_type: &str) -> Option<u32> {
+fn memory_gib(cloud: ProviderType, machine_type: &str) -> Option<u32> {
     let name = cloud.descriptor().machine_type(machine_type);
     match cloud {
         ProviderType::Aws => on_aws(name),

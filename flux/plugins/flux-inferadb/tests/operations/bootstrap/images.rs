@@ -5,7 +5,7 @@ use test_server::{Response, serve};
 
 use super::{run, run_with, trial, trial_with};
 use crate::question::Question;
-use crate::workspace::agent_repository;
+use crate::workspace::{ACCEPT_BUGS, agent_repository};
 
 const CHECK: &str = "bootstrap trial --only ready --dry-run";
 const MANIFEST: &str = "{}";
@@ -90,7 +90,7 @@ fn flux_is_not_installed_without_the_image_of_the_agent() {
     let registry = serve(|_| Response::empty(404));
     let workspace = trial_with(&format!(
         "--image-repository ghcr.io/example --set agent_repository={registry}/typo \
-         --git-url ssh://git@git.example/team/fork.git"
+         --git-url ssh://git@git.example/team/fork.git {ACCEPT_BUGS}"
     ));
     super::answer_with(&workspace, 404);
     workspace.install("ssh", super::git::SSH);

@@ -205,4 +205,9 @@ fn each_region_of_production_has_encrypted_disks_and_room_for_the_database() {
         let option = format!("qa --set regions.fra1.worker_pools.database.machine_type={size}");
         user.refuses(&option, "at least 12 GiB");
     }
+    let patch = "- target: { kind: FoundationDBCluster }\n  patch: |\n    - op: replace\n      \
+                 path: /spec/processes/general/podTemplate/spec/containers/0/resources/requests/memory\n      \
+                 value: 2Gi\n";
+    user.repo.write("patches/qa/database.yaml", patch);
+    user.init("qa --set regions.fra1.worker_pools.database.machine_type=medium");
 }

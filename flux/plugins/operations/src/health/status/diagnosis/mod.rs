@@ -34,7 +34,7 @@ pub(super) fn diagnose(
     report_gaps(snapshot, status);
     controllers::diagnose_inputs(cluster, snapshot, status);
     certificates::diagnose(snapshot, status);
-    volumes::diagnose(snapshot, status);
+    volumes::diagnose(cluster, snapshot, status);
     workloads::diagnose(cluster, snapshot, status);
     status.apps = apps::list(cluster, snapshot);
     if cluster.has_database() {

@@ -5,6 +5,7 @@ use inferadb_go_compat::built_in::parse_quantity;
 use serde_json::Value as Json;
 
 use super::subject;
+use crate::clients::inventory::Cluster;
 use crate::clients::kubernetes::{Object, kinds};
 use crate::health::status::model::{ClusterStatus, ProblemKind};
 use crate::health::status::snapshot::Snapshot;
@@ -12,7 +13,11 @@ use crate::health::status::snapshot::Snapshot;
 /// The admission policy `fdb-volume-size` copies this annotation into the request.
 const WANTED_SIZE: &str = "inferadb.com/volume-size";
 
-pub(super) fn diagnose(snapshot: &Snapshot, status: &mut ClusterStatus) {
+pub(super) fn diagnose(cluster: &Cluster, snapshot: &Snapshot, status: &mut ClusterStatus) {
+    // Volumes on Docker are folders without a limit, and nothing enlarges their claims.
+    if cluster.is_on_docker() {
+        return;
+    }
     for claim in snapshot.objects(kinds::VOLUME_CLAIM) {
         let Some(cause) = shortfall(claim) else {
             continue;

@@ -68,10 +68,20 @@ impl GitStore {
     /// recipients does not count: whoever could read the value before still knows it.
     async fn changed(&self, path: &str, current: &Encrypted) -> Result<Option<OffsetDateTime>> {
         let log = Program::git(&self.root, "log")
-            .args(["--format=%H %ct", &format!("origin/{BRANCH}"), "--", path])
+            .args([
+                "--format=%H %ct %P",
+                &format!("origin/{BRANCH}"),
+                "--",
+                path,
+            ])
             .output()
             .await?;
-        let mut commits = log.expose().lines().filter_map(|line| line.split_once(' '));
+        let mut commits = log.expose().lines().filter_map(|line| {
+            let mut words = line.split_whitespace();
+            let (commit, time) = (words.next()?, words.next()?);
+            // A commit without a parent ends a shallow clone, so the value can be much older.
+            Some((commit, words.next().map(|_parent| time)))
+        });
         let Some((_, mut time)) = commits.next() else {
             return Ok(None);
         };
@@ -87,7 +97,7 @@ impl GitStore {
             }
             (newer, time) = (earlier, earlier_time);
         }
-        let seconds = time.parse().ok();
+        let seconds = time.and_then(|time| time.parse().ok());
         Ok(seconds.and_then(|seconds| OffsetDateTime::from_unix_timestamp(seconds).ok()))
     }
 
