@@ -1,10 +1,12 @@
-//! The trial fits on its only worker, and needs no domain, Tailscale or SMTP.
+//! The trial fits on its two nodes, and needs no domain, Tailscale or SMTP.
 
 use std::collections::BTreeSet;
 
 use regex::Regex;
 use serde_json::{Value as Json, json};
-use test_support::resources::{RESOURCES, quantity, requests, requests_outside_of_tree};
+use test_support::resources::{
+    RESOURCES, quantity, requests, requests_on_workers, requests_outside_of_tree,
+};
 
 use crate::apps::{find, list};
 use crate::tree::{BuiltObject, built_objects, region_of};
@@ -42,6 +44,30 @@ fn all_pods_fit_on_one_worker() {
         assert!(
             needed <= available,
             "{resource}: the pods need {needed} thousandths, but the worker has {available}"
+        );
+    }
+}
+
+#[test]
+#[ignore = "needs flux-oracle"]
+fn the_privileged_controllers_fit_on_the_control_plane() {
+    let node = &region_of(CLUSTER)["control_plane"];
+    assert_eq!(node["machine_type"], "t3.medium", "adjust this test");
+    // What Talos and the kubelet leave of 2 CPUs and 4 GiB.
+    let allocatable = json!({"cpu": "1950m", "memory": "3200Mi"});
+    // Kubernetes' static pods, CoreDNS, Flux' controllers, and the defaults of the charts of Cilium
+    // and the EBS driver.
+    let outside_of_tree = json!({"cpu": "1100m", "memory": "1700Mi"});
+    for resource in RESOURCES {
+        let pinned = |built: &BuiltObject| {
+            requests(&built.object, resource) - requests_on_workers(&built.object, resource)
+        };
+        let in_tree: u64 = objects().map(pinned).sum();
+        let needed = in_tree + quantity(&outside_of_tree[resource]);
+        let available = quantity(&allocatable[resource]);
+        assert!(
+            in_tree > 0 && needed <= available,
+            "{resource}: {needed} thousandths of {available}"
         );
     }
 }

@@ -6,8 +6,9 @@ resources:
   - ../../base/controllers/kubelet-serving-cert-approver
 components:
   - ../../shared/controllers
-# The trial's pools are fixed, so it leaves out these parts of the cloud's component.
 patches:
+  - path: envoy-gateway.yaml
+  # The trial's pools are fixed, so it leaves out these parts of the cloud's component.
   - target:
       namespace: cluster-autoscaler|node-termination-handler
     patch: |
