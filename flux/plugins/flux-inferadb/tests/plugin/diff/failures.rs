@@ -158,8 +158,7 @@ fn an_old_failure_is_a_note_until_one_of_its_inputs_changes() {
             ),
         ],
     );
-    let note =
-        "none of their inputs changes (see `validate`): Kustomization flux-system/attic [one]";
+    let note = "none of their inputs changes: [one] Kustomization flux-system/attic";
     let ran = diff_with(&repo, ("apps/web.yaml", "web:1", "web:2"), &[]);
     assert_reports(&ran, 0, &["image web: 1 → 2", note]);
     assert_reports(&repo.run(&["diff", "HEAD", "HEAD"]), 0, &[note]);

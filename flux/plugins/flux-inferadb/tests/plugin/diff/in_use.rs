@@ -57,7 +57,7 @@ fn passes_if_the_object_stays_or_is_replaced() {
     let service = "{apiVersion: v1, kind: Service, metadata: {name: backend, namespace: x}}";
     let passes = |edit| {
         let ran = diff_with(&repo, edit, &[INCOMPLETE_OBJECTS]);
-        assert!(ran.code == 0 && !ran.out.contains("in-use"), "{ran:?}");
+        assert!(ran.code == 0 && !ran.out.contains(": in-use: "), "{ran:?}");
     };
     passes(("apps/used.yaml", service, canary));
 

@@ -55,5 +55,6 @@ fn names_variables_that_leave_the_repository() {
     );
     repo.remove("clusters/one/settings.yaml");
     let note = "ConfigMap flux-system/settings is no longer in the repository";
-    assert_reports(&repo.run(&["diff", "HEAD"]), 0, &[note]);
+    let finding = "needs ConfigMap flux-system/settings, but the change removes it";
+    assert_reports(&repo.run(&["diff", "HEAD"]), 1, &[note, finding]);
 }

@@ -152,7 +152,12 @@ fn reports_a_chart_that_flux_cannot_fetch_or_store() {
     let noise: String = (0..24_000)
         .map(|number: u32| sha256(&number.to_le_bytes()))
         .collect();
-    let large = chart("widgets", "2.0.0", &[("docs/manual.txt", &noise)]);
+    let template = claim("new");
+    let files = [
+        ("docs/manual.txt", &*noise),
+        ("templates/a.yaml", &*template),
+    ];
+    let large = chart("widgets", "2.0.0", &files);
     let entries = json!([
         {"version": "1.2.0", "urls": ["oci://docker.io/team/widgets:1.2.0"]},
         {"version": "2.0.0", "urls": ["large.tgz"], "digest": sha256(&large)},

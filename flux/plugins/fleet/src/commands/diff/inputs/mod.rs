@@ -260,7 +260,7 @@ impl<'r> Inputs<'r> {
         );
         unread.retain(|file| !published.contains(*file));
         note(
-            "these fail in both revisions, and none of their inputs changes (see `validate`)",
+            "these fail in both revisions, and none of their inputs changes",
             take_old_failures(&mut report.clusters, !unread.is_empty()),
         );
         if sees_all && !unread.is_empty() {
@@ -339,7 +339,7 @@ fn not_compared(subject: String, problem: &str, reason: &str, inputs: Vec<String
     }
 }
 
-/// Removes the failures that the change has nothing to do with, and names them. A root that fails
+/// Removes the failures that the change has nothing to do with, and describes them. A root that fails
 /// hides its whole cluster, so any changed manifest that nothing reads may be one of its inputs.
 fn take_old_failures(clusters: &mut [ClusterChanges], has_unread_changes: bool) -> Vec<String> {
     let is_old = |one: &mut NotCompared| {
@@ -351,12 +351,13 @@ fn take_old_failures(clusters: &mut [ClusterChanges], has_unread_changes: bool) 
     let mut failures: BTreeMap<String, Vec<&str>> = BTreeMap::new();
     for cluster in clusters {
         for one in cluster.not_compared.extract_if(.., is_old) {
-            failures.entry(one.subject).or_default().push(&cluster.name);
+            let error = one.failure.map_or_default(|failure| failure.error);
+            failures.entry(error).or_default().push(&cluster.name);
         }
     }
     let failures = failures.into_iter();
     failures
-        .map(|(subject, clusters)| format!("{subject} [{}]", clusters.join(", ")))
+        .map(|(error, clusters)| format!("[{}] {error}", clusters.join(", ")))
         .collect()
 }
 
