@@ -95,6 +95,13 @@ async fn local_volumes_go_only_if_their_loss_is_accepted(kind: Kind) {
     let renamed = with_entry(|it| it.control_plane_extra = OTHER_HOST_NAME.into());
     let refused = renamed.plan().await.fails();
     refused.says(&["another host name", "`default/data`"]);
+
+    // The apply checks again, because its plan has not seen this volume on the node.
+    bind_volume(&cluster, "elsewhere").await;
+    renamed.plan().await.has_changes();
+    bind_volume(&cluster, &cluster.kubernetes_name("control-plane-0")).await;
+    let refused = cluster.workspace.apply_plan().await.unwrap().fails();
+    refused.says(&["another host name", "`default/data`"]);
 }
 
 #[acceptance(slow)]

@@ -74,7 +74,7 @@ pub(crate) async fn check_image(
         .detail(format!(
             "Its next image is not known to have these:\n{}\n\nThe machine was not changed, because \
              it may not boot without them.{running}{doubt}\n\nTo keep them, set {source}. To give \
-             them up, add them to `accept_image_loss` there.",
+             them up, add them to `accept_image_loss` there, in the same apply.",
             bullets(refused)
         ))
         .at(path))

@@ -7,6 +7,7 @@ pub(crate) mod cluster;
 pub(crate) mod endpoints;
 pub(crate) mod extensions;
 pub(crate) mod groups;
+pub(crate) mod host_names;
 mod inline_manifest;
 pub(crate) mod installation;
 pub(crate) mod join_token;

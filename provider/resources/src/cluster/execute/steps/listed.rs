@@ -17,6 +17,7 @@ use crate::cluster::execute::run::{
     BOOT_TIMEOUT, Context, Observed, ObservedNode, RESPONSE_TIMEOUT, Run,
 };
 use crate::cluster::spec::extensions::schematic_value;
+use crate::cluster::spec::host_names::check_host_name;
 use crate::cluster::spec::installation::Installation;
 use crate::machine::hard_disk;
 
@@ -76,16 +77,22 @@ async fn reset_loss(talos: &Clients, node: ObservedNode<'_>) -> Option<String> {
     Some(lost.join(", and "))
 }
 
-/// Stops before a config that would write to a disk which the plan has not named.
+/// Stops before a config that would write to a disk which the plan has not named, or strand the
+/// volumes on it. A plan that could not read the cluster's secrets has not seen those volumes.
 pub(super) async fn check_disks(
     cx: &Context<'_>,
     node: ObservedNode<'_>,
     config: &MachineConfig,
 ) -> Result<(), Diagnostics> {
+    let running = node.facts.config();
+    if let Some(running) = &running {
+        let observed = &cx.observed.observation;
+        check_host_name((node.facts, node.state), [running, config], observed)?;
+    }
     let Some(listed) = cx.desired(&node.state.node)?.listed else {
         return Ok(());
     };
-    let claims = new_claims(node.facts.config().as_ref(), config);
+    let claims = new_claims(running.as_ref(), config);
     if claims.is_empty() {
         return Ok(());
     }

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use planner::{Affinity, Host, Observation, Plan, Step};
+use planner::{Observation, Plan, Step};
 use talos::config::{Change, Edit};
 use tf_provider::{Diagnostic, PlanContext, path};
 
@@ -14,6 +14,7 @@ use crate::cluster::execute::refusals::{bullets, quoted};
 use crate::cluster::model::ClusterModel;
 use crate::cluster::observe::facts::Facts;
 use crate::cluster::spec::cluster::Spec;
+use crate::cluster::spec::host_names::check_host_name;
 use crate::cluster::spec::patches::visible_changes;
 use crate::provider_data::ProviderData;
 
@@ -69,45 +70,22 @@ fn lost_paths<'t>(spec: &Spec, transition: &'t Transition) -> Vec<&'t String> {
     lost.map(|change| &change.path).collect()
 }
 
-/// Refuses to give a node with local volumes another name in Kubernetes, unless the user accepts
-/// their loss. Such a volume selects its node by that name, so no node could run its pod again.
+/// Refuses host names that would strand local volumes.
 pub(super) fn check_host_names(
     changes: &ConfigChanges,
     facts: &Facts,
     observed: &Observation,
 ) -> Result<(), Diagnostic> {
-    let mut claims = BTreeSet::new();
-    for (machine, state) in facts.machines.iter().zip(&observed.machines) {
-        let registered = machine.kubernetes.as_ref().map(|node| node.name.as_str());
-        let renames = |transition: &Transition| {
-            let next = transition.next.hostname();
-            // The kubelet registers the name with or without its domain.
-            let short = next.and_then(|name| name.split('.').next());
-            transition.node.name() == state.node.to_string()
-                && transition.running.hostname() != next
-                && (registered.is_none() || ![next, short].contains(&registered))
-        };
-        if !changes.0.iter().any(renames) {
-            continue;
+    for (facts, machine) in facts.machines.iter().zip(&observed.machines) {
+        let name = machine.node.to_string();
+        let mut transitions = changes.0.iter();
+        if let Some(Transition { running, next, .. }) =
+            transitions.find(|transition| transition.node.name() == name)
+        {
+            check_host_name((facts, machine), [running, next], observed)?;
         }
-        let host = Host::Named(state.id.clone());
-        let stranded = observed.workloads.volumes.iter().filter(|volume| {
-            !volume.is_loss_accepted
-                && matches!(&volume.affinity, Affinity::Local(hosts) if hosts.contains(&host))
-        });
-        claims.extend(stranded.map(|volume| &volume.claim));
     }
-    if claims.is_empty() {
-        return Ok(());
-    }
-    Err(Diagnostic::error("Local volumes would lose their node to another host name")
-        .detail(format!(
-            "These claims are bound to the current name of their node:\n{}\n\nNo node was changed. \
-             Restore the host name, or move the data and delete the claims first. To leave their \
-             pods pending, list the claims in `accept_volume_loss`.",
-            bullets(claims)
-        ))
-        .at(path!("accept_volume_loss")))
+    Ok(())
 }
 
 /// Refuses a firewall that breaks the cluster, unless it fails its trial. A new machine boots with

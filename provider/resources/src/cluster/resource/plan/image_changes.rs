@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use talos::image_factory::{Addition, ImageFactory};
+use talos::image_factory::{self, Addition, ImageFactory};
 use tf_provider::{Diagnostic, Diagnostics, path};
 
 use super::context::Context;
@@ -50,7 +50,11 @@ pub(super) async fn check(context: Context<'_>, errors: &mut Diagnostics) {
             reported: reported_schematics(prior, pool),
             image_factory,
         };
-        let Losses { configured, all } = change.losses(&after).await;
+        let Losses {
+            configured,
+            all,
+            doubt,
+        } = change.losses(&after).await;
         let refused = &(&configured - &accepted) - &removed_by_name(prior, plan, pool);
         let nodes = match pool {
             "" => "The control plane".to_owned(),
@@ -60,11 +64,11 @@ pub(super) async fn check(context: Context<'_>, errors: &mut Diagnostics) {
             errors.push(
                 Diagnostic::error(format!("{nodes} would lose a part of its image"))
                     .detail(format!(
-                        "Its next image is not known to have these:\n{}\n\nNo node was changed. \
+                        "Its next image is not known to have these:\n{}\n\nNo node was changed.{doubt}\n\n\
                          `extensions` and `schematic_id` of a pool replace those of the cluster. \
                          To keep the parts, list the extensions there too, or set a `schematic_id` \
                          that has all parts. To give them up, add them to the cluster's \
-                         `accept_image_loss`.",
+                         `accept_image_loss` in the same apply.",
                         bullets(refused)
                     ))
                     .at(block),
@@ -82,7 +86,7 @@ fn reported_schematics<'m>(state: &'m ClusterModel, pool: &str) -> BTreeSet<Opti
     let nodes = state.nodes.known().into_iter().flatten();
     nodes
         .filter_map(|(_, node)| node.known())
-        .filter(|node| node.pool.as_str().unwrap_or_default() == pool)
+        .filter(|node| node.pool.as_str() == (!pool.is_empty()).then_some(pool))
         .map(|node| node.schematic_id.as_str())
         .collect()
 }
@@ -114,6 +118,17 @@ struct Losses {
     /// What the earlier configuration has chosen.
     configured: BTreeSet<String>,
     all: BTreeSet<String>,
+    /// A sentence about a schematic that could not be read.
+    doubt: String,
+}
+
+impl Losses {
+    fn note_unreadable(&mut self, error: &image_factory::Error) {
+        self.doubt = format!(
+            " The provider cannot read a schematic, so the list may be too long: {error}. Check \
+             the Image Factory, and plan again."
+        );
+    }
 }
 
 impl ImageChange<'_> {
@@ -129,10 +144,16 @@ impl ImageChange<'_> {
             return losses;
         }
         let kept = additions(spec.cloud(), self.after, self.image_factory).await;
-        let kept = kept.unwrap_or_default();
+        let kept = kept.unwrap_or_else(|error| {
+            losses.note_unreadable(&error);
+            BTreeSet::new()
+        });
         for schematic in running {
             let parts = match schematic {
-                Some(id) => self.parts_of(id).await,
+                Some(id) => self.parts_of(id).await.unwrap_or_else(|error| {
+                    losses.note_unreadable(&error);
+                    [Addition::Schematic(id.to_owned())].into()
+                }),
                 None => official_additions(spec.cloud()),
             };
             let lost: Vec<String> = parts.difference(&kept).map(Addition::to_string).collect();
@@ -144,12 +165,11 @@ impl ImageChange<'_> {
         losses
     }
 
-    async fn parts_of(&self, id: &str) -> BTreeSet<Addition> {
+    async fn parts_of(&self, id: &str) -> Result<BTreeSet<Addition>, image_factory::Error> {
         let names = &self.before.extensions;
         if self.before.schematic.custom() == Some(id) && !names.is_empty() {
-            return names.iter().map(|name| Addition::extension(name)).collect();
+            return Ok(names.iter().map(|name| Addition::extension(name)).collect());
         }
-        let parts = ImageFactory::new(self.image_factory).additions(id).await;
-        parts.unwrap_or_else(|_| [Addition::Schematic(id.to_owned())].into())
+        ImageFactory::new(self.image_factory).additions(id).await
     }
 }
