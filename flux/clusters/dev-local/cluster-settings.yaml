@@ -29,7 +29,7 @@ data:
   SECRET_STORE: "local"
   MONTHLY_BUDGET: ""
   RUNBOOKS_URL: "https://github.com/inferadb/deploy/blob/main/docs/runbooks"
-  DASHBOARD_URL: ""
+  DASHBOARD_URL: "''"
   HOME_CLOUD: ""
   BUCKET_REGION: ""
   BUCKET_HOST: ""

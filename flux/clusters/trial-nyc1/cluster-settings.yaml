@@ -29,7 +29,7 @@ data:
   SECRET_STORE: "trial"
   MONTHLY_BUDGET: "300"
   RUNBOOKS_URL: "https://github.com/inferadb/deploy/blob/main/docs/runbooks"
-  DASHBOARD_URL: ""
+  DASHBOARD_URL: "''"
   HOME_CLOUD: "aws"
   BUCKET_REGION: "us-east-1"
   BUCKET_HOST: "s3.us-east-1.amazonaws.com"

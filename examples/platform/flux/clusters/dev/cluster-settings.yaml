@@ -16,7 +16,7 @@ data:
   TLS_ISSUER: "self-signed"
   MONTHLY_BUDGET: ""
   RUNBOOKS_URL: "https://github.com/inferadb/deploy/blob/COMMIT/docs/runbooks"
-  DASHBOARD_URL: ""
+  DASHBOARD_URL: "''"
   HOME_CLOUD: ""
   BUCKET_DOMAIN: ""
   GCP_IDENTITY_PROVIDER: ""

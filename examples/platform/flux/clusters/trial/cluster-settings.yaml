@@ -16,7 +16,7 @@ data:
   TLS_ISSUER: "cluster-ca"
   MONTHLY_BUDGET: "140"
   RUNBOOKS_URL: "https://github.com/inferadb/deploy/blob/COMMIT/docs/runbooks"
-  DASHBOARD_URL: ""
+  DASHBOARD_URL: "''"
   HOME_CLOUD: "digitalocean"
   BUCKET_DOMAIN: "digitaloceanspaces.com"
   GCP_IDENTITY_PROVIDER: ""

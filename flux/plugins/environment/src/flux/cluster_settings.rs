@@ -110,7 +110,9 @@ fn platform(environment: &Environment, region: &Region) -> Values {
             "RUNBOOKS_URL",
             json!(environment.release(region).page("docs/runbooks")),
         ),
-        ("DASHBOARD_URL", json!(dashboard)),
+        // Flux substitutes into YAML without quotes, where nothing would be null. The API server
+        // refuses that as an annotation of a rule.
+        ("DASHBOARD_URL", json!(dashboard.as_deref().unwrap_or("''"))),
     ]
 }
 
