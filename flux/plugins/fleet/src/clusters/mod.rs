@@ -182,7 +182,14 @@ impl UnbuiltCluster {
 /// be that of one cluster.
 pub fn find(tree: &Tree, chosen: &[String]) -> Vec<UnbuiltCluster> {
     let mut clusters = sync::find(tree);
-    let recognized = layout::find(tree, &clusters);
+    let mut recognized = layout::find(tree, &clusters);
+    // Beside clusters that Flux syncs, a folder that `.sourceignore` hides from Flux is an example.
+    if !clusters.is_empty()
+        && !recognized.is_empty()
+        && let Ok(artifact) = tree.artifact(None)
+    {
+        recognized.retain(|cluster| !artifact.ignores(&cluster.folder));
+    }
     clusters.extend(recognized);
     if !chosen.is_empty() {
         let chosen: Vec<String> = chosen.iter().map(|folder| join_secure(folder)).collect();
