@@ -4,7 +4,7 @@ variable "git_token" {
 }
 
 resource "inferadb_flux" "prod" {
-  cluster_id = inferadb_cluster.prod.id
+  cluster_id = inferadb_cluster.prod_nyc1.id
   url        = "https://github.com/example/fleet.git"
   path       = "clusters/production"
 

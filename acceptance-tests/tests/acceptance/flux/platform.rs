@@ -19,6 +19,9 @@ const WEBHOOK: &str = "https://pager.example.com/the-secret-of-the-pager";
 async fn one_apply_deploys_the_platform_and_an_app(kind: Kind) {
     let world = World::start().await;
     let live = Live::start(&world.cidr(), "trial-nyc1").await;
+    // The provider writes this Secret to the simulated API server.
+    live.kubectl("-n kube-system create secret generic digitalocean --from-literal=access-token=a")
+        .await;
     let folder = tempfile::tempdir().unwrap();
     let release = Checkout::new(folder.path().to_owned(), false);
     let is_excluded = |name: &str| ["plugins", "clusters", ".terraform"].contains(&name);

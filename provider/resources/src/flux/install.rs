@@ -1,4 +1,4 @@
-//! Installs Flux from the manifests of its release, until somebody else manages the installation.
+//! Installs Flux from the manifests of its release, until someone else manages the installation.
 
 use serde_json::{Value as Json, json};
 use sha2::{Digest as _, Sha256};

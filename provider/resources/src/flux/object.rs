@@ -171,7 +171,7 @@ impl Object {
     }
 
     /// Returns whether this resource has applied the object, and no other tool has. An edit with
-    /// `kubectl edit` or `flux suspend` is drift, and does not make the object somebody else's.
+    /// `kubectl edit` or `flux suspend` is drift, and does not make the object someone else's.
     pub(super) fn is_ours(&self) -> bool {
         let managers = self.metadata.managed_fields.iter();
         let mut appliers = managers

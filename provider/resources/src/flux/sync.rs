@@ -161,7 +161,7 @@ impl<'a> Target<'a> {
         let Some(root) = live.get(&root_id()).filter(|root| !root.is_ours()) else {
             return Ok(());
         };
-        let synced = folder::normal(root.spec["path"].as_str().unwrap_or_default());
+        let synced = (root.spec["path"].as_str()).map_or_default(folder::normal);
         let (attribute, advice) = if synced != self.path {
             ("path", format!("Set `path = \"{synced}\"`."))
         } else if self.commit.is_some() {
