@@ -246,7 +246,7 @@ impl Environment {
         let deployed = self.deployed.applied.values();
         let deployed = deployed.filter_map(|current| Settings::deserialize(&current.values).ok());
         let taken: Vec<_> = deployed
-            .flat_map(|settings| settings.unaccepted_risks())
+            .flat_map(|settings| settings.risks_to_accept())
             .collect();
         risks.retain(|risk| !taken.iter().any(|other| other.is_same_risk(risk)));
         match risks.first().filter(|_| !self.deployed.applied.is_empty()) {

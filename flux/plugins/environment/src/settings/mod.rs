@@ -53,5 +53,6 @@ pub(crate) use app::{NO_HEALTH_CHECK, hosts_overlap};
 pub(crate) use environment::FORMAT;
 pub(crate) use problem::{Checked, Problem, require};
 pub(crate) use region::{check_region_name, parse_cloud};
+pub(crate) use risk::RISKS_FORMAT;
 pub(crate) use schema::schema_at;
 pub(crate) use scope::unmet_scope;

@@ -11,6 +11,9 @@ use super::environment::Settings;
 use super::workload::KnownBug;
 use crate::yaml_edit;
 
+/// The first format with `accepted_risks`.
+pub(crate) const RISKS_FORMAT: u32 = 4;
+
 /// A risk that follows from other keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
@@ -79,8 +82,17 @@ impl Risk {
 }
 
 impl Settings {
-    /// Returns the risks that the file has yet to accept. An environment on Docker has none.
+    /// Returns the risks that the file has yet to accept. While one of its releases has an earlier
+    /// format, the file cannot have the key, and `upgrade` accepts the risks later.
     pub fn unaccepted_risks(&self) -> Vec<Unaccepted> {
+        if self.format < Some(RISKS_FORMAT) && self.release.pinned().is_some() {
+            return Vec::new();
+        }
+        self.risks_to_accept()
+    }
+
+    /// The same in any format. An environment on Docker has none.
+    pub(crate) fn risks_to_accept(&self) -> Vec<Unaccepted> {
         if !self.profile.is_on_cloud() {
             return Vec::new();
         }

@@ -239,6 +239,8 @@ mod tests {
         ] {
             let path = test_support::repository().join(format!("flux/database/{file}.yaml"));
             let alerts = std::fs::read_to_string(path).unwrap().replace('\n', " ");
+            // Each selector leaves out the series of apps.
+            let alerts = alerts.replace(r#"{namespace!~"${APP_NAMES}"}"#, "");
             assert!(alerts.contains(&comparison), "{file} lacks {comparison}");
         }
     }
