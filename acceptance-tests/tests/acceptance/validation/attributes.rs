@@ -304,7 +304,7 @@ async fn refuses_patches_whose_aliases_fill_the_memory(kind: Kind) {
     assert_refused(
         kind,
         |world| world.cluster().with_cluster(|it| it.extra = patch.clone()),
-        &["config_patches", "aliases repeat this text too often"],
+        &["config_patches", "aliases repeat more than 16777216 bytes"],
     )
     .await;
 }

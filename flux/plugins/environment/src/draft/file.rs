@@ -73,7 +73,8 @@ impl Draft {
             }
             return Ok(None);
         }
-        let original = Some(tree.bytes(&file)?);
+        // The tree has the line endings of a commit, which can differ from those on disk.
+        let original = std::fs::read(root.join(&file)).ok();
         let text = migration::migrate_text(&tree, name, &file, &tree.text(&file)?)?;
         let values = validation::read_values(&file, &text)?;
         Ok(Some(Self {

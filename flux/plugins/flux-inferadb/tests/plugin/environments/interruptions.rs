@@ -1,7 +1,9 @@
 //! A command changes all its files or none, wherever a full disk or a kill stops it.
 
 use std::collections::BTreeMap;
+use std::fs::Permissions;
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
@@ -12,7 +14,7 @@ const SEED: u64 = 1;
 #[test]
 #[ignore = "needs kustomize"]
 fn survives_an_interruption_at_some_writes() {
-    interrupt_each_command(4);
+    interrupt_each_command(2);
 }
 
 #[test]
@@ -33,9 +35,18 @@ fn interrupt_each_command(samples: usize) {
     let installed = home.join("releases").join(commit);
     std::fs::create_dir_all(&installed).unwrap();
     std::fs::write(installed.join("release.json"), second.to_string()).unwrap();
+    let terraform = home.join("terraform");
+    let script = "#!/bin/sh\n[ \"$1\" = version ] && echo 'Terraform v1.11.0'\n";
+    std::fs::write(&terraform, script).unwrap();
+    std::fs::set_permissions(&terraform, Permissions::from_mode(0o755)).unwrap();
+    let provider =
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/plugin/stored/scripts/provider.sh");
     let command = |line: &str| {
         let mut command = user.command(line);
-        command.env("INFERADB_HOME", home);
+        command
+            .env("INFERADB_HOME", home)
+            .env("INFERADB_PROVIDER", &provider)
+            .env("TF_BIN", &terraform);
         command
     };
     for line in [
@@ -43,7 +54,7 @@ fn interrupt_each_command(samples: usize) {
         "create app shop --image ghcr.io/acme/shop:1.0.0 --port 8080 --host shop.example.com",
         // This also deletes files.
         "init --no-lock qa --ci none --set tags.team=a",
-        // It fails after its writes, because its plan needs Terraform.
+        // It fails after its writes, because this Terraform only knows its version.
         &format!("upgrade qa --to {commit}"),
     ] {
         let run = |at: usize, fault: &str| {

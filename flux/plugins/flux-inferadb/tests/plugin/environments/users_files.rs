@@ -61,6 +61,11 @@ fn loses_no_change_of_another_command_or_an_editor() {
     }
     assert!(user.init("qa").contains("up to date"));
 
+    user.repo.git(&["config", "core.autocrlf", "true"]);
+    user.repo
+        .write(FILE, &user.read(FILE).replace('\n', "\r\n"));
+    user.init("qa --set tags.team=a");
+
     let draft = Draft::open(user.repo.path(), "qa").unwrap().unwrap();
     user.edit(FILE, "\nregions:", "\n# mine\nregions:");
     let error = draft.save(user.repo.path()).unwrap_err().to_string();
@@ -128,4 +133,16 @@ fn reads_a_file_whole_in_each_spelling() {
         "qa",
         "patches/qa/controllers.yaml:3: invalid YAML: a second document",
     );
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn plans_the_change_that_removes_a_second_document() {
+    let user = User::with("trial");
+    let text = user.read(FILE);
+    user.repo
+        .write(FILE, &format!("{text}---\ntags: {{ a: b }}\n"));
+    user.repo.commit();
+    user.repo.write(FILE, &text);
+    user.succeeds("plan qa --offline --base HEAD");
 }
