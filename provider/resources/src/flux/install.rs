@@ -63,6 +63,14 @@ pub(super) async fn download(url: &str, sha256: &str) -> Result<Vec<Json>, Diagn
             CONTROLLERS.join(", ")
         )));
     }
+    // The release's rule for all egress changes nothing alone, but would void the user's policies.
+    let policies = objects
+        .iter_mut()
+        .filter(|object| object["kind"] == "NetworkPolicy");
+    for spec in policies.filter_map(|policy| policy.get_mut("spec")?.as_object_mut()) {
+        spec.remove("egress");
+        spec.insert("policyTypes".to_owned(), json!(["Ingress"]));
+    }
     objects.append(&mut controllers);
     Ok(objects)
 }

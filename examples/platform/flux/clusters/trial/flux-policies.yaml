@@ -1,16 +1,5 @@
-# These replace the policies of Flux' release, which allow all egress, and requests from every namespace.
+# These replace the policies of Flux' release, which allow requests from every namespace.
 # The layer `controllers` then allows only what Flux needs.
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata:
-  name: allow-egress
-  namespace: flux-system
-spec:
-  podSelector: {}
-  policyTypes: [Ingress]
-  ingress: [{ from: [{ podSelector: {} }] }]
-  egress: []
----
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -20,7 +9,6 @@ spec:
   podSelector: {}
   policyTypes: [Ingress]
   ingress: [{ from: [{ podSelector: {} }] }]
-  egress: []
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -31,4 +19,3 @@ spec:
   podSelector: {}
   policyTypes: [Ingress]
   ingress: [{ from: [{ podSelector: {} }] }]
-  egress: []

@@ -18,7 +18,7 @@ const BUCKET_KEYS: [&str; 2] = ["BUCKET_REGION", "BUCKET_HOST"];
 
 /// Returns policies that take the names of those in Flux' release.
 fn policies() -> String {
-    let policies = ["allow-egress", "allow-scraping", "allow-webhooks"].map(|name| {
+    let policies = ["allow-scraping", "allow-webhooks"].map(|name| {
         format!(
             "apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -29,11 +29,10 @@ spec:
   podSelector: {{}}
   policyTypes: [Ingress]
   ingress: [{{ from: [{{ podSelector: {{}} }}] }}]
-  egress: []
 "
         )
     });
-    "# These replace the policies of Flux' release, which allow all egress, and requests from every \
+    "# These replace the policies of Flux' release, which allow requests from every \
      namespace.\n# The layer `controllers` then allows only what Flux needs.\n"
         .to_owned()
         + &policies.join("---\n")
