@@ -28,15 +28,15 @@ spec:
         variables.specs.map(spec, has(spec.imageCatalogRef) ? string(spec.imageCatalogRef.major) :
         string(spec.?imageName.orValue('')).split('@')[0].find(':[0-9]+[^/]*$').find('[0-9]+'))
     - name: recoveries
-      expression: variables.specs.map(spec, spec.?bootstrap.?recovery)
+      expression: variables.specs.map(spec, spec.?bootstrap.?recovery.orValue({}))
   validations:
     - expression: "!variables.keepsArchive || '' in variables.majors || variables.majors[0] == variables.majors[1]"
       reason: Forbidden
       message: Another major version needs a new serverName in spec.plugins. Change both in one commit.
     - expression: >-
-        !variables.keepsArchive || !variables.recoveries[1].hasValue() ||
-        variables.recoveries[0].?source == variables.recoveries[1].?source &&
-        variables.recoveries[0].?recoveryTarget == variables.recoveries[1].?recoveryTarget
+        !variables.keepsArchive || size(variables.recoveries[1]) == 0 ||
+        variables.recoveries[0].?source.orValue('') == variables.recoveries[1].?source.orValue('') &&
+        variables.recoveries[0].?recoveryTarget.orValue({}) == variables.recoveries[1].?recoveryTarget.orValue({})
       reason: Forbidden
       message: Another restore needs a new serverName in spec.plugins. Restore into a new Cluster.
 ---
