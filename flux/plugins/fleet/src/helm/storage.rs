@@ -9,6 +9,7 @@ use flate2::Compression;
 use flate2::write::GzEncoder;
 
 use super::template::Request;
+use crate::repository::source_ignore::SourceIgnore;
 
 const MAX_SECRET_BYTES: usize = 1 << 20;
 /// Go's gzip gives slightly other sizes, so a release at the limit is not reported.
@@ -17,9 +18,12 @@ const TOLERANCE: usize = MAX_SECRET_BYTES / 50;
 /// Returns why Helm cannot store a release with this output of `helm template`.
 pub(super) fn check_size(request: &Request<'_>, output: &str) -> Result<(), String> {
     let mut release = request.values.to_string();
-    // Helm stores neither the files of dependencies nor the objects of `crds` folders.
+    let mut ignore = SourceIgnore::without_defaults();
+    let patterns = request.chart.bytes(".helmignore").unwrap_or_default();
+    ignore.add(&String::from_utf8_lossy(&patterns), "");
+    // Helm does not store the files of dependencies, and has `crds` folders only as files.
     let files = request.chart.files_below("").into_iter();
-    for path in files.filter(|path| !path.starts_with("charts/")) {
+    for path in files.filter(|path| !path.starts_with("charts/") && !ignore.excludes(path)) {
         let content = request.chart.bytes(path).unwrap_or_default();
         if path != "values.yaml" {
             STANDARD.encode_string(content, &mut release);
