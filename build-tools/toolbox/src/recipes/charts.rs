@@ -69,7 +69,8 @@ pub(super) fn copy_all(go: &Go<'_>, folder: &Path) -> Result<()> {
         .split_once("  - name: kyverno-api\n")
         .context("Kyverno's chart no longer depends on kyverno-api")?;
     sh.write_file(kyverno.folder.join("Chart.yaml"), local)?;
-    kyverno.add(sh, "config/crds/policies.kyverno.io", "crds")?;
+    // Helm's Secret has no room for them, and does not hold the files of a dependency.
+    kyverno.add(sh, "config/crds/policies.kyverno.io", "charts/crds/crds")?;
 
     let tailscale = copy(
         "tailscale.com",
