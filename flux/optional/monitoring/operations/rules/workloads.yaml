@@ -75,15 +75,15 @@ spec:
             description: Enlarge the claim.
             dashboard_url: ${DASHBOARD_URL/UID/region}
             runbook_url: ${RUNBOOKS_URL}/workloads.md
-        # flux-operator has a metric for each of its own kinds.
-        - record: flux:objects:group
-          expr: |
-            group by (kind, exported_namespace, name, ready, suspended) (
-              flux_resource_info{namespace!~"${APP_NAMES}"} or flux_instance_info{namespace!~"${APP_NAMES}"} or flux_resourceset_info{namespace!~"${APP_NAMES}"} or flux_resourcesetinputprovider_info{namespace!~"${APP_NAMES}"}
-            )
-        # A failing object is `Unknown` during each retry.
+        # A failing object is `Unknown` during each retry. flux-operator has a metric for each of its own kinds.
         - alert: FluxResourceNotReady
-          expr: max by (kind, exported_namespace, name) (flux:objects:group{ready!="True", suspended="False", namespace!~"${APP_NAMES}"})
+          expr: |
+            max by (kind, exported_namespace, name) (
+              flux_resource_info{ready!="True", suspended="False", namespace!~"${APP_NAMES}"}
+              or flux_instance_info{ready!="True", suspended="False", namespace!~"${APP_NAMES}"}
+              or flux_resourceset_info{ready!="True", suspended="False", namespace!~"${APP_NAMES}"}
+              or flux_resourcesetinputprovider_info{ready!="True", suspended="False", namespace!~"${APP_NAMES}"}
+            )
           for: 30m
           labels:
             severity: warning
@@ -105,7 +105,13 @@ spec:
             dashboard_url: ${DASHBOARD_URL/UID/flux}
             runbook_url: ${RUNBOOKS_URL}/workloads.md
         - alert: FluxResourceSuspended
-          expr: max by (kind, exported_namespace, name) (flux:objects:group{suspended="True", namespace!~"${APP_NAMES}"})
+          expr: |
+            max by (kind, exported_namespace, name) (
+              flux_resource_info{suspended="True", namespace!~"${APP_NAMES}"}
+              or flux_instance_info{suspended="True", namespace!~"${APP_NAMES}"}
+              or flux_resourceset_info{suspended="True", namespace!~"${APP_NAMES}"}
+              or flux_resourcesetinputprovider_info{suspended="True", namespace!~"${APP_NAMES}"}
+            )
           for: 4h
           labels:
             severity: warning
