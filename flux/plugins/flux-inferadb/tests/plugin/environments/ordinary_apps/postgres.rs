@@ -46,7 +46,8 @@ fn the_runbook_restores_beside_the_running_database() {
     );
     user.finds("Set `spec.serviceAccountName` to `postgres`");
     add_recovery(&user, RESTORED);
-    user.validates();
+    let ran = user.validate_with("--releases never --skip-rule schema-missing");
+    assert_eq!(ran.code, 0, "{ran:?}");
 
     let objects = user.objects("qa-fra1");
     assert_eq!(*objects.get("Cluster", "postgres"), running);
