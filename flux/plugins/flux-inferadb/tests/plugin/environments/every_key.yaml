@@ -7,7 +7,7 @@ values:
   domain: [{ .: example.org, apps.shop.hosts: [shop.example.org] }]
   apps.*.hosts: [{ .: [www.example.com] }]
   apps.*.regions: [{ .: [fra1, par1] }, { .: [fra1, ams1] }]
-  apps.*.database: [{ .: true, apps.shop.regions: null }]
+  apps.*.database: [{ .: true, apps.shop.regions: null, accepted_risks: [shared-database] }]
   alerts.email.smtp_port: [{ .: 2525 }]
   alerts.email.smtp_host: [{ .: smtp.example.org }]
   alerts.email.from: [{ .: a@example.org }]
