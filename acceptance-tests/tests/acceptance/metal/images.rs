@@ -64,18 +64,18 @@ async fn a_pool_changes_between_its_own_installer_and_the_stock_one(kind: Kind) 
     let mut lab = Lab::start(kind).await;
     lab.list(1, 1).await;
     lab.nodes().schematics().publish_installer(INSTALLER);
-    // The machine had Secure Boot when it was added, and no longer has it.
-    let path = lab.inventory().join("clusters/test/lab/demo.json");
-    let tags = std::fs::read_to_string(&path).unwrap();
-    let outdated = tags.replace("-installer\"", "-installer-secureboot\"");
-    assert_ne!(outdated, tags);
-    std::fs::write(path, outdated).unwrap();
     let stock = lab.cluster.pool.clone();
     let own = format!("{stock}\ninstaller = \"{INSTALLER}:{{version}}\"");
     let entry = format!("installer:{INSTALLER}:{{version}}");
     for (pool, boots) in [(&own, 2), (&stock, 3), (&own, 4)] {
         lab.cluster.pool.clone_from(pool);
         if *pool == stock {
+            // The machine had Secure Boot when it was added, and no longer has it.
+            let path = lab.inventory().join("clusters/test/lab/demo.json");
+            let tags = std::fs::read_to_string(&path).unwrap();
+            let outdated = tags.replace("-installer\",", "-installer-secureboot\",");
+            assert_ne!(outdated, tags);
+            std::fs::write(path, outdated).unwrap();
             lab.plan().await.fails().says(&[&entry]);
             lab.cluster.workers[0].extra = format!("accept_image_loss = [\"{entry}\"]");
         }
