@@ -3,6 +3,8 @@ kind: HelmRelease
 metadata:
   name: loki
   namespace: monitoring
+  annotations:
+    waive.inferadb.com/chart-value: the chart copies `object_store.s3` into the configuration, and has no default for `send_content_md5`
 spec:
   values:
     loki:

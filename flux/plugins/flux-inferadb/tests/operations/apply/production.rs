@@ -302,10 +302,12 @@ impl FakeApi for Api {
                 let copy = |version| json!({ "name": format!("fdb-library-{version}") });
                 let copies: Vec<Value> = libraries.split_whitespace().map(copy).collect();
                 let running = json!({ "name": "foundationdb", "state": { "running": {} } });
+                // Without servers, the region has no database that the plugin could read.
+                let running = Vec::from_iter(self.file("servers").exists().then_some(running));
                 return Some(vec![json!({
                     "metadata": { "name": "fdb-status" },
                     "spec": { "initContainers": copies },
-                    "status": { "phase": "Running", "containerStatuses": [running] },
+                    "status": { "phase": "Running", "containerStatuses": running },
                 })]);
             }
             _ => return None,

@@ -71,14 +71,16 @@ fn status_lists_what_a_failover_would_lack() {
     let workspace = &world.fork.workspace;
     workspace.shell("rm -r flux/clusters/prod-lon1");
     set_canary(world, "new");
-    let status = || world.run("status production").exits(0);
-    status()
+    world
+        .run("status production")
+        .exits(0)
         .says("A failover or a restore of production would lack:")
         .says("- a checkout that has prod-lon1")
         .says("- in prod-sfo1, a healthy database")
         .says("- a tested release of engine")
         .says("- an export of the secrets");
     world.set_running(SFO1, false);
+    let status = || world.run("status production").exits(3);
     status().says("- a connection to prod-sfo1");
 
     let certificate = |days: u32| {
