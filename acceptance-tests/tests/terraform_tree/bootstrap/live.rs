@@ -178,7 +178,7 @@ async fn follow_the_guide(kind: Kind) {
         assert!(transcript.contains(expected), "{expected}");
     }
     assert!(
-        transcript.contains("resources. step "),
+        transcript.contains("resources. fra1/qa-fra1: step "),
         "the provider's progress is not shown"
     );
     let images = cluster

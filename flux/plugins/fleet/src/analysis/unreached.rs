@@ -10,7 +10,7 @@ use crate::builder::{Applier, Cluster, source_of};
 use crate::clusters::manifests::{self, mentions_kustomization};
 use crate::kubernetes::object::Object;
 use crate::repository::location::Location;
-use crate::repository::tree::{Tree, is_within, join, join_secure};
+use crate::repository::tree::{Tree, is_within, join, join_secure, parent_of};
 
 /// The next step for such a Kustomization.
 pub(crate) const ADVICE: &str = "Move the file into a cluster's folder, or add it to `resources` \
@@ -72,6 +72,16 @@ pub(crate) fn find(tree: &Tree, clusters: &[Cluster]) -> Vec<Unreached> {
     });
     // Nor is a variant in a cluster's folder, of which that cluster builds another one.
     unreached.retain(|one| !clusters.iter().any(|cluster| has_variant(cluster, one)));
+    // Nor is an example: `.sourceignore` hides its whole folder, which belongs to no cluster.
+    if !unreached.is_empty()
+        && let Ok(artifact) = tree.artifact(None)
+    {
+        unreached.retain(|one| {
+            let file = &one.location.file;
+            !artifact.ignores(parent_of(file))
+                || (clusters.iter()).any(|cluster| is_within(file, &cluster.folder))
+        });
+    }
     // The files of what was not built are unknown, so its references are followed instead.
     let mut paths: Vec<String> = clusters.iter().flat_map(unbuilt_paths).collect();
     while let Some(path) = paths.pop().filter(|_| !unreached.is_empty()) {
