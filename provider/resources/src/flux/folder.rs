@@ -1,55 +1,24 @@
 //! What a cluster's folder defines, and which files decide that.
 //!
-//! This is no build. It follows `resources` and `components` as kustomize does, and reads each
-//! object as it is written. That is enough to tell which objects a revision takes away.
+//! This is no build. It follows `resources` and `components` as kustomize does, and gives each
+//! object its final name. That is enough to tell which objects a revision takes away.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
-use serde::{Deserialize, Serialize};
-use sha2::{Digest as _, Sha256};
 use talos::yaml::{self, Node, Value};
+
+use super::defined::{Defined, items, normal, scalars, text};
 
 /// The ConfigMap that the folder shares with the attribute `values`.
 pub(super) const SETTINGS: &str = "cluster-settings";
 
 const KUSTOMIZATION_FILES: [&str; 3] = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 
-/// The fields of `spec` that make Flux replace all that a Kustomization or a HelmRelease has applied.
-const IDENTITY: [&str; 5] = [
-    "path",
-    "sourceRef/name",
-    "targetNamespace",
-    "releaseName",
-    "storageNamespace",
-];
-
-/// An object in the folder. If a field differs, Flux takes it for another object.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(super) struct Defined {
-    pub(super) kind: String,
-    pub(super) namespace: Option<String>,
-    pub(super) name: String,
-    /// Its fields of [`IDENTITY`].
-    pub(super) spec: BTreeMap<String, String>,
-    /// A digest of the settings of kustomize that may rename or remove it.
-    pub(super) renames: Option<String>,
-}
-
-/// What the kustomizations above a file do to its objects.
-#[derive(Clone, Default)]
-struct Transformers {
-    namespace: Option<String>,
-    /// Prefixes, suffixes, and patches that delete.
-    renames: String,
-}
-
-/// Returns the fields of [`IDENTITY`] that a `spec` has.
-pub(super) fn identity<'a>(field: impl Fn(&str) -> Option<&'a str>) -> BTreeMap<String, String> {
-    let entry = |key: &&str| Some(((*key).to_owned(), normal(field(key)?)));
-    IDENTITY.iter().filter_map(entry).collect()
-}
+const MAX_DEPTH: usize = 50;
+/// A base counts once for each overlay that includes it.
+const MAX_INCLUSIONS: usize = 20_000;
 
 #[derive(Debug, Default)]
 pub(super) struct Folder {
@@ -60,162 +29,175 @@ pub(super) struct Folder {
     pub(super) settings: BTreeMap<String, String>,
     /// The file that itself tells Flux what to sync, such as `gotk-sync.yaml`.
     pub(super) sync_file: Option<String>,
-    visited: BTreeSet<String>,
-}
-
-/// Returns a path without `.`, `..` and empty parts. It never leaves the repository.
-pub(super) fn normal(path: &str) -> String {
-    let mut parts = Vec::new();
-    for part in path.split('/') {
-        match part {
-            "" | "." => {}
-            ".." => drop(parts.pop()),
-            part => parts.push(part),
-        }
-    }
-    parts.join("/")
-}
-
-fn text<'a>(node: &'a Node, path: &[&str]) -> Option<&'a str> {
-    let found = path.iter().try_fold(node, |node, key| node.get(key));
-    found?.scalar()
-}
-
-/// Returns all scalars in a node, without the keys.
-fn scalars(node: &Node) -> Vec<&str> {
-    match &node.value {
-        Value::Scalar(scalar) => vec![scalar.text.as_str()],
-        Value::List(items) => items.iter().flat_map(scalars).collect(),
-        Value::Map(entries) => (entries.iter().flat_map(|entry| scalars(&entry.value))).collect(),
-    }
-}
-
-fn read(root: &Path, file: &str) -> Result<String, String> {
-    user_files::read(&root.join(file)).map_err(|error| format!("`{file}`: {error}"))
-}
-
-fn documents(root: &Path, file: &str) -> Result<Vec<Node>, String> {
-    yaml::parse(&read(root, file)?).map_err(|error| format!("`{file}`, {error}"))
 }
 
 impl Folder {
     /// Reads a folder of the checkout at `root`. An error names the file.
     pub(super) fn read(root: &Path, path: &str) -> Result<Self, String> {
-        let mut folder = Self::default();
-        folder.add_input(path);
-        folder.add(root, path, &Transformers::default())?;
-        Ok(folder)
+        let mut reader = Reader {
+            root,
+            folder: Self::default(),
+            inclusions: 0,
+        };
+        reader.folder.add_input(path);
+        let objects = reader.include(path, Vec::new(), 0)?;
+        Ok(Self {
+            objects: objects.into_iter().collect(),
+            ..reader.folder
+        })
     }
 
     fn add_input(&mut self, path: &str) {
-        let mut inputs = self.inputs.iter();
-        if !inputs.any(|input| Path::new(path).starts_with(input)) {
+        let mut ancestors = Path::new(path).ancestors().filter_map(Path::to_str);
+        if !ancestors.any(|ancestor| self.inputs.contains(ancestor)) {
             self.inputs.insert(path.to_owned());
         }
     }
 
-    /// Adds a file or a directory.
-    fn add(&mut self, root: &Path, path: &str, above: &Transformers) -> Result<(), String> {
-        if !self.visited.insert(path.to_owned()) {
-            return Ok(());
-        }
-        if !root.join(path).is_dir() {
-            for object in documents(root, path)? {
-                self.add_object(path, &object, above);
-            }
-            return Ok(());
-        }
-        let files = KUSTOMIZATION_FILES.map(|name| normal(&format!("{path}/{name}")));
-        if let Some(file) = files.iter().find(|file| root.join(file).is_file()) {
-            let mut kustomizations = documents(root, file)?.into_iter();
-            return kustomizations
-                .try_for_each(|document| self.add_kustomization(root, path, &document, above));
-        }
-        // Flux then lists all YAML files, and all directories.
-        let unreadable = |error| format!("`{path}`: {error}");
-        for entry in fs::read_dir(root.join(path)).map_err(unreadable)? {
-            let entry = entry.map_err(unreadable)?;
-            let name = entry.file_name().to_string_lossy().into_owned();
-            let is_yaml = matches!(name.rsplit_once('.'), Some((_, "yaml" | "yml")));
-            let is_directory = entry.file_type().map_err(unreadable)?.is_dir();
-            if is_yaml || is_directory && !name.starts_with('.') {
-                self.add(root, &normal(&format!("{path}/{name}")), above)?;
-            }
-        }
-        Ok(())
-    }
-
-    fn add_kustomization(
-        &mut self,
-        root: &Path,
-        directory: &str,
-        kustomization: &Node,
-        above: &Transformers,
-    ) -> Result<(), String> {
-        let of = |keys: &[&str]| -> Vec<&str> {
-            let nodes = keys.iter().filter_map(|key| kustomization.get(key));
-            nodes.flat_map(scalars).collect()
-        };
-        // A generator's file can be written as `KEY=PATH`. A remote base is no file here.
-        let existing = |reference: &str| {
-            let reference = reference
-                .rsplit('=')
-                .next()
-                .filter(|name| !name.is_empty())?;
-            let path = normal(&format!("{directory}/{reference}"));
-            root.join(&path).exists().then_some(path)
-        };
-        let mut below = above.clone();
-        let namespace = text(kustomization, &["namespace"]).map(str::to_owned);
-        below.namespace = below.namespace.or(namespace);
-        for key in ["namePrefix", "nameSuffix"] {
-            below
-                .renames
-                .extend(text(kustomization, &[key]).map(|value| format!("{key}={value};")));
-        }
-        for patch in of(&["patches", "patchesStrategicMerge"]) {
-            let file = existing(patch).and_then(|file| read(root, &file).ok());
-            let patch = file.as_deref().unwrap_or(patch);
-            if patch.contains("$patch") && patch.contains("delete") {
-                below.renames.push_str(patch);
-            }
-        }
-        for path in scalars(kustomization).into_iter().filter_map(existing) {
-            self.add_input(&path);
-        }
-        let included = of(&["resources", "bases", "components"]).into_iter();
-        let mut included = included.filter_map(existing);
-        included.try_for_each(|path| self.add(root, &path, &below))
-    }
-
-    fn add_object(&mut self, file: &str, object: &Node, above: &Transformers) {
-        let (Some(kind), Some(name)) =
-            (text(object, &["kind"]), text(object, &["metadata", "name"]))
-        else {
-            return;
-        };
-        match (kind, name, object.get("data").map(|data| &data.value)) {
-            ("ConfigMap", SETTINGS, Some(Value::Map(entries))) => {
+    /// Notes an object that Terraform shares with the folder.
+    fn note(&mut self, file: &str, object: &Node) {
+        let data = object.get("data").map(|data| &data.value);
+        match (text(object, "kind"), text(object, "metadata/name"), data) {
+            (Some("ConfigMap"), Some(SETTINGS), Some(Value::Map(entries))) => {
                 self.settings.extend(entries.iter().filter_map(|entry| {
                     Some((entry.key.clone(), entry.value.scalar()?.to_owned()))
                 }));
             }
-            ("Kustomization", "flux-system", _) => self.sync_file = Some(file.to_owned()),
-            ("FluxInstance", ..) if text(object, &["spec", "sync", "url"]).is_some() => {
+            (Some("Kustomization"), Some("flux-system"), _) => {
+                self.sync_file = Some(file.to_owned());
+            }
+            (Some("FluxInstance"), ..) if text(object, "spec/sync/url").is_some() => {
                 self.sync_file = Some(file.to_owned());
             }
             _ => {}
         }
-        let field = |key: &str| text(object.get("spec")?, &Vec::from_iter(key.split('/')));
-        let namespace = (above.namespace.as_deref()).or(text(object, &["metadata", "namespace"]));
-        let digest = || hex::encode(&Sha256::digest(&above.renames)[..8]);
-        self.objects.insert(Defined {
-            kind: kind.to_owned(),
-            namespace: namespace.map(str::to_owned),
-            name: name.to_owned(),
-            spec: identity(field),
-            renames: (!above.renames.is_empty()).then(digest),
-        });
+    }
+}
+
+struct Reader<'a> {
+    root: &'a Path,
+    folder: Folder,
+    inclusions: usize,
+}
+
+impl Reader<'_> {
+    fn documents(&self, file: &str) -> Result<Vec<Node>, String> {
+        let text = user_files::read(&self.root.join(file));
+        let text = text.map_err(|error| format!("`{file}`: {error}"))?;
+        yaml::parse(&text).map_err(|error| format!("`{file}`, {error}"))
+    }
+
+    /// Returns the path of a reference, unless it is no file here, such as a remote base.
+    fn existing(&self, directory: &str, reference: &str) -> Option<String> {
+        let path = normal(&format!("{directory}/{reference}"));
+        (!reference.is_empty() && self.root.join(&path).exists()).then_some(path)
+    }
+
+    /// Returns the documents of a setting that is either a file's name or the file's content.
+    fn file_or_text(&self, directory: &str, setting: &str) -> Result<Vec<Node>, String> {
+        match self.existing(directory, setting) {
+            Some(file) if self.root.join(&file).is_file() => self.documents(&file),
+            _ => yaml::parse(setting).map_err(|error| format!("a patch in `{directory}`, {error}")),
+        }
+    }
+
+    /// Adds the objects of a file or a directory to `objects`. A component also changes those.
+    fn include(
+        &mut self,
+        path: &str,
+        mut objects: Vec<Defined>,
+        depth: usize,
+    ) -> Result<Vec<Defined>, String> {
+        self.inclusions += 1;
+        if depth > MAX_DEPTH {
+            return Err(format!(
+                "`{path}` includes itself, or lies more than {MAX_DEPTH} inclusions deep"
+            ));
+        }
+        if self.inclusions > MAX_INCLUSIONS {
+            return Err(format!(
+                "the folder includes more than {MAX_INCLUSIONS} files and directories. Move \
+                 some into Flux Kustomizations of their own"
+            ));
+        }
+        if !self.root.join(path).is_dir() {
+            for object in self.documents(path)? {
+                self.folder.note(path, &object);
+                objects.extend(Defined::of(&object));
+            }
+            return Ok(objects);
+        }
+        let files = KUSTOMIZATION_FILES.map(|name| normal(&format!("{path}/{name}")));
+        if let Some(file) = files.iter().find(|file| self.root.join(file).is_file()) {
+            for kustomization in self.documents(file)? {
+                objects = self.kustomize(path, &kustomization, objects, depth + 1)?;
+            }
+            return Ok(objects);
+        }
+        // Flux then lists all YAML files, and all directories.
+        let unreadable = |error| format!("`{path}`: {error}");
+        for entry in fs::read_dir(self.root.join(path)).map_err(unreadable)? {
+            let entry = entry.map_err(unreadable)?;
+            let name = entry.file_name().to_string_lossy().into_owned();
+            let is_yaml = matches!(name.rsplit_once('.'), Some((_, "yaml" | "yml")));
+            if is_yaml || entry.file_type().map_err(unreadable)?.is_dir() && !name.starts_with('.')
+            {
+                let path = normal(&format!("{path}/{name}"));
+                objects.extend(self.include(&path, Vec::new(), depth + 1)?);
+            }
+        }
+        Ok(objects)
+    }
+
+    /// Takes the steps of a kustomization, in kustomize's order.
+    fn kustomize(
+        &mut self,
+        directory: &str,
+        kustomization: &Node,
+        mut objects: Vec<Defined>,
+        depth: usize,
+    ) -> Result<Vec<Defined>, String> {
+        for reference in scalars(kustomization) {
+            // A generator's file can be written as `KEY=PATH`.
+            let (_key, reference) = reference.rsplit_once('=').unwrap_or(("", reference));
+            if let Some(path) = self.existing(directory, reference) {
+                self.folder.add_input(&path);
+            }
+        }
+        for key in ["resources", "bases", "components"] {
+            for reference in items(kustomization, key).iter().filter_map(Node::scalar) {
+                match self.existing(directory, reference) {
+                    Some(path) if key == "components" => {
+                        objects = self.include(&path, objects, depth)?;
+                    }
+                    Some(path) => objects.extend(self.include(&path, Vec::new(), depth)?),
+                    None => objects.push(Defined::remote(reference)),
+                }
+            }
+        }
+        for key in ["patchesStrategicMerge", "patches", "patchesJson6902"] {
+            for entry in items(kustomization, key) {
+                let setting = (entry.scalar().or(text(entry, "path"))).or(text(entry, "patch"));
+                for patch in self.file_or_text(directory, setting.unwrap_or_default())? {
+                    Defined::patch(&mut objects, entry.get("target"), &patch);
+                }
+            }
+        }
+        // These can do anything, so each change of theirs counts for every object.
+        let mut unknown = Vec::new();
+        let entries = ["transformers", "replacements"].map(|key| items(kustomization, key));
+        for entry in entries.into_iter().flatten() {
+            let documents = match entry.scalar().or(text(entry, "path")) {
+                Some(setting) => self.file_or_text(directory, setting)?,
+                None => vec![entry.clone()],
+            };
+            unknown.extend(documents.iter().map(|document| scalars(document).join(" ")));
+        }
+        for object in &mut objects {
+            object.rename(kustomization);
+            object.mark(&unknown);
+        }
+        Ok(objects)
     }
 }
 
@@ -224,13 +206,17 @@ mod tests {
     use super::*;
 
     fn folder(files: &[(&str, &str)]) -> Folder {
+        read(files).unwrap()
+    }
+
+    fn read(files: &[(&str, &str)]) -> Result<Folder, String> {
         let root = tempfile::tempdir().unwrap();
         for (name, text) in files {
             let path = root.path().join(name);
             fs::create_dir_all(path.parent().unwrap()).unwrap();
             fs::write(path, text).unwrap();
         }
-        Folder::read(root.path(), "clusters/a").unwrap()
+        Folder::read(root.path(), "clusters/a")
     }
 
     fn names(folder: &Folder) -> Vec<&str> {
@@ -249,14 +235,11 @@ mod tests {
                  configMapGenerator: [{name: b, files: [key=../../shared/b.txt]}]",
             ),
             ("clusters/a/unlisted.yaml", WIKI),
-            (
-                "clusters/base/kustomization.yml",
-                "resources: [shop.yaml, ../a]",
-            ),
+            ("clusters/base/kustomization.yml", "resources: [shop.yaml]"),
             ("clusters/base/shop.yaml", SHOP),
             ("shared/b.txt", ""),
         ]);
-        assert_eq!(names(&folder), ["shop"]);
+        assert_eq!(names(&folder), ["https://example.com/x", "shop"]);
         let inputs = Vec::from_iter(folder.inputs);
         assert_eq!(inputs, ["clusters/a", "clusters/base", "shared/b.txt"]);
     }
@@ -272,23 +255,18 @@ mod tests {
     }
 
     #[test]
-    fn a_rename_or_a_deleting_patch_makes_another_object() {
-        let with = |line: &str| {
-            let kustomization = format!("resources: [shop.yaml]\n{line}");
-            let files = [
-                ("clusters/a/kustomization.yaml", &*kustomization),
-                ("clusters/a/shop.yaml", SHOP),
-                ("clusters/a/drop.yaml", "$patch: delete"),
-            ];
-            folder(&files).objects
+    fn refuses_a_cycle_and_a_folder_that_doubles_at_each_level() {
+        let cycle = [("clusters/a/kustomization.yaml", "resources: [., .]")];
+        assert!(read(&cycle).unwrap_err().contains("includes itself"));
+
+        let level = |number| {
+            let next = format!("../{}", number + 1);
+            let file = format!("clusters/{number}/kustomization.yaml");
+            (file, format!("resources: [{next}, {next}]"))
         };
-        assert_eq!(with(""), with("labels: [{pairs: {a: b}}]"));
-        for line in [
-            "namePrefix: old-",
-            "patches: [{path: drop.yaml}]",
-            "patches: [{patch: '$patch: delete'}]",
-        ] {
-            assert!(with("").is_disjoint(&with(line)), "{line}");
-        }
+        let levels: Vec<_> = (0..40).map(level).collect();
+        let mut files = vec![("clusters/a/kustomization.yaml", "resources: [../0]")];
+        files.extend(levels.iter().map(|(file, text)| (&**file, &**text)));
+        assert!(read(&files).unwrap_err().contains("more than 20000"));
     }
 }

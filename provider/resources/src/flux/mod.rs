@@ -8,13 +8,14 @@
 //! | `plan`, `apply`, `read` | the operations |
 //! | `install`, `secrets`, `wait` | the parts of an apply |
 //! | `readiness`, `data_loss` | the decisions, without I/O |
-//! | `git`, `folder` | the revision in the user's checkout, and what its folder defines |
+//! | `git`, `folder`, `defined` | the revision in the user's checkout, and what its folder defines |
 //! | `sync` | the objects that the configuration asks for |
 //! | `cluster`, `object` | the cluster's API, and the objects that it returns |
 
 mod apply;
 mod cluster;
 mod data_loss;
+mod defined;
 mod folder;
 mod git;
 mod install;

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 use tf_provider::{Diagnostic, Model, Set, Timeouts, Value};
 
-use super::folder::Defined;
+use super::defined::Defined;
 use super::validators::{self, SecretValues};
 
 /// A test compares the version with `versions.yaml`.

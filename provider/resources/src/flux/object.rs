@@ -10,6 +10,9 @@ use talos::kubernetes::Kind;
 /// The resource's user in the audit log, and the manager of the fields that it applies.
 pub(super) const MANAGER: &str = "inferadb-flux";
 pub(super) const FLUX_NAMESPACE: &str = "flux-system";
+/// The name of the root Kustomization, of the source that follows the branch, and of the Secret
+/// with Git's credentials.
+pub(super) const ROOT: &str = "flux-system";
 /// The annotation with which `flux reconcile` asks for a reconciliation.
 pub(super) const REQUEST: &str = "reconcile.fluxcd.io/requestedAt";
 

@@ -4,7 +4,8 @@ use tf_provider::{Diagnostic, Diagnostics, PlanContext, Value, path};
 
 use super::cluster::{Cluster, Patience};
 use super::data_loss::{self, Change};
-use super::folder::{self, Folder, SETTINGS};
+use super::defined::normal;
+use super::folder::{Folder, SETTINGS};
 use super::git;
 use super::model::{FluxModel, Private, Revision};
 use super::read::UNFINISHED;
@@ -109,7 +110,7 @@ async fn plan_revision(
         return Ok(None);
     };
     let directory = plan.checkout.as_str().unwrap_or(".").to_owned();
-    let (name, path, deployed) = (branch.to_owned(), folder::normal(path), deployed.cloned());
+    let (name, path, deployed) = (branch.to_owned(), normal(path), deployed.cloned());
     let find = move || git::find(&directory, &name, &path, deployed.as_ref());
     let found = tokio::task::spawn_blocking(find).await;
     let found = found.map_err(|error| Diagnostic::error(error.to_string()).bug())??;

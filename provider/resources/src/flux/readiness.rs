@@ -9,9 +9,9 @@ use std::collections::BTreeSet;
 use talos::kubernetes::Kind;
 
 use super::object::{
-    GIT_SOURCE, HELM_RELEASE, Id, KUSTOMIZATION, OCI_SOURCE, Object, Objects, REQUEST,
+    GIT_SOURCE, HELM_RELEASE, Id, KUSTOMIZATION, OCI_SOURCE, Object, Objects, REQUEST, ROOT,
 };
-use super::sync::{ROOT, root_id};
+use super::sync::root_id;
 
 /// The kinds that [`assess`] needs, from all namespaces.
 pub(super) const KINDS: [Kind<'_>; 4] = [KUSTOMIZATION, HELM_RELEASE, GIT_SOURCE, OCI_SOURCE];

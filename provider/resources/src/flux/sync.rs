@@ -14,14 +14,14 @@ use serde_json::{Value as Json, json};
 use talos::kubernetes::Kind;
 use tf_provider::{Diagnostic, path};
 
+use super::defined::normal;
 use super::folder;
 use super::model::FluxModel;
-use super::object::{CONFIG_MAP, FLUX_NAMESPACE, GIT_SOURCE, Id, KUSTOMIZATION, Object, Objects};
+use super::object::{
+    CONFIG_MAP, FLUX_NAMESPACE, GIT_SOURCE, Id, KUSTOMIZATION, Object, Objects, ROOT,
+};
 use crate::values::{string_map, unknown_at_apply};
 
-/// The name of the root Kustomization, of the source that follows the branch, and of the Secret
-/// with Git's credentials.
-pub(super) const ROOT: &str = "flux-system";
 const PINNED_PREFIX: &str = "revision-";
 pub(super) const DECRYPTION_KEY: &str = "sops-age";
 /// The ConfigMap that exists from the first change of an apply until its revision is ready.
@@ -62,7 +62,7 @@ impl<'a> Target<'a> {
         Ok(Self {
             url: model.url.require("url")?,
             branch: model.branch.require("branch")?,
-            path: folder::normal(model.path.require("path")?),
+            path: normal(model.path.require("path")?),
             commit: model.revision.as_str(),
             values: string_map(&model.values).ok_or_else(|| unknown_at_apply("values"))?,
         })
@@ -161,7 +161,7 @@ impl<'a> Target<'a> {
         let Some(root) = live.get(&root_id()).filter(|root| !root.is_ours()) else {
             return Ok(());
         };
-        let synced = (root.spec["path"].as_str()).map_or_default(folder::normal);
+        let synced = (root.spec["path"].as_str()).map_or_default(normal);
         let (attribute, advice) = if synced != self.path {
             ("path", format!("Set `path = \"{synced}\"`."))
         } else if self.commit.is_some() {

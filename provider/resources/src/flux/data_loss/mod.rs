@@ -7,15 +7,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use serde_json::Value as Json;
 use talos::kubernetes::Kind;
 use tf_provider::{Diagnostic, path};
 
-use super::folder;
+use super::defined::{self, Defined};
 use super::model::Revision;
 use super::object::{
-    CLAIM, GIT_SOURCE, HELM_RELEASE, Id, KUSTOMIZATION, NAMESPACE, Object, Objects,
+    CLAIM, GIT_SOURCE, HELM_RELEASE, Id, KUSTOMIZATION, NAMESPACE, Object, Objects, ROOT,
 };
-use super::sync::{ROOT, Target, live_commit, root_id};
+use super::sync::{Target, live_commit, root_id};
 
 /// The kinds that [`Change::check`] needs, from all namespaces.
 pub(super) const KINDS: [Kind<'_>; 5] = [GIT_SOURCE, KUSTOMIZATION, HELM_RELEASE, NAMESPACE, CLAIM];
@@ -56,7 +57,8 @@ impl Change<'_> {
         let error = Diagnostic::error("The revision deletes data").at(path!("accept_data_loss"));
         Err(error.detail(format!(
             "Flux would delete these volume claims, because the folder no longer has the object \
-             that they belong to, or that object gets another name, source, branch or path:\n\n{lines}\nNothing \
+             that they belong to, or that object loses a component, or gets another name, source, \
+             branch or path:\n\n{lines}\nNothing \
              was changed. To keep the data, revert that change. To delete it, {first}add this \
              line:\n\n  accept_data_loss = {claims:?}"
         )))
@@ -68,9 +70,7 @@ impl Change<'_> {
             return BTreeMap::new();
         };
         let mut losses = BTreeMap::new();
-        let mut causes: Vec<Id> = (root.inventory())
-            .filter(|id| self.removes(live, root, id))
-            .collect();
+        let mut causes = self.removed(live, root);
         // What another repository or branch has is unknown, so each reader may lose its objects.
         let branch = Id::of_flux(GIT_SOURCE, ROOT);
         if (live.get(&branch)).is_some_and(|source| self.sync.moves(source)) {
@@ -81,51 +81,55 @@ impl Change<'_> {
         }
         for removed in causes {
             let deleted = deleted_with(live, &removed);
-            let claims = live.iter().filter(|(id, _)| id.kind == CLAIM.name);
-            let lost = claims.filter(|(id, claim)| goes_with(id, claim, &deleted));
-            losses.extend(lost.map(|(id, _)| (id.key(), removed.clone())));
+            let lost = lost_claims(live, &deleted);
+            losses.extend(lost.map(|id| (id.key(), removed.clone())));
         }
         losses
     }
 
-    /// Returns whether the change takes away an object that the root Kustomization has applied.
-    fn removes(&self, live: &Objects, root: &Object, id: &Id) -> bool {
-        let path = root.spec["path"].as_str().map(folder::normal);
+    /// Returns the objects of the root Kustomization that the change may take away.
+    fn removed(&self, live: &Objects, root: &Object) -> Vec<Id> {
+        let applied: Vec<Id> = root.inventory().collect();
+        let path = root.spec["path"].as_str().map(defined::normal);
         let has_same_path = path.as_ref() == Some(&self.sync.path);
-        let Some(after) = self.after else {
+        let after = match self.after {
+            Some(after) if !has_same_path || live_commit(live) != Some(&*after.commit) => after,
             // The content of a branch is unknown, so only the same folder is known to be harmless.
-            return !has_same_path;
+            None if !has_same_path => return applied,
+            _ => return Vec::new(),
         };
-        if has_same_path && live_commit(live) == Some(&*after.commit) {
-            return false;
-        }
-        let is_named = |kind: &str, name: &str| kind == id.kind && name == id.name;
-        // Comparing two readings of the folder cancels out what they both miss, such as the objects
-        // of a remote base. After a failed apply, the cluster is at neither revision.
+        // After a failed apply, the cluster is at neither revision.
         let before = (self.before).filter(|before| live_commit(live) == Some(&*before.commit));
-        if let Some(before) = before {
-            // A prefix or a suffix of kustomize is only in the live name.
-            let may_be = |kind: &str, name: &str| {
-                is_named(kind, name)
-                    || kind == id.kind
-                        && id.name.contains(name)
-                        && !(before.objects.iter()).any(|other| is_named(&other.kind, &other.name))
-            };
-            let mut gone = before.objects.difference(&after.objects);
-            return gone.any(|object| may_be(&object.kind, &object.name));
-        }
-        let spec = live.get(id).map(|object| &object.spec);
-        let identity =
-            spec.map(|spec| folder::identity(|key| spec.pointer(&format!("/{key}"))?.as_str()));
-        !after.objects.iter().any(|object| {
-            is_named(&object.kind, &object.name)
-                && object.renames.is_none()
-                && (id.namespace.is_empty() || object.namespace.as_ref() == Some(&id.namespace))
-                && identity
-                    .as_ref()
-                    .is_none_or(|identity| *identity == object.spec)
-        })
+        let Some(before) = before else {
+            let is_removed = |id: &Id| !stays(id, live.get(id), &after.objects);
+            return applied.into_iter().filter(is_removed).collect();
+        };
+        // Comparing two readings of the folder cancels out what they both miss, such as the objects
+        // of a remote base. An object whose live name is unknown can be any that nothing explains.
+        let gone = before.objects.difference(&after.objects);
+        let (named, unnamed): (Vec<&Defined>, Vec<&Defined>) =
+            gone.partition(|object| applied.iter().any(|id| object.is(id)));
+        let is_removed = |id: &Id| {
+            let may_be = |object: &&Defined| object.kind.is_empty() || object.kind == id.kind;
+            named.iter().any(|object| object.is(id))
+                || unnamed.iter().any(may_be) && !before.objects.iter().any(|object| object.is(id))
+        };
+        applied.into_iter().filter(is_removed).collect()
     }
+}
+
+/// Returns whether a folder is known to have a live object as it is.
+fn stays(id: &Id, object: Option<&Object>, folder: &BTreeSet<Defined>) -> bool {
+    let entries = folder.iter();
+    let entries = entries.filter(|entry| entry.is(id) && entry.patches.is_none());
+    let entries: Vec<_> = entries.map(|entry| entry.spec.clone()).collect();
+    let Some(Object { spec, .. }) = object else {
+        return !entries.is_empty();
+    };
+    let identity = defined::identity(|key| spec.pointer(&format!("/{key}"))?.as_str());
+    let components = spec["components"].as_array().into_iter().flatten();
+    let specs = defined::with_components(identity, components.filter_map(Json::as_str));
+    specs.iter().all(|spec| entries.contains(spec))
 }
 
 /// Returns an object and all that Flux deletes with it.
@@ -159,28 +163,30 @@ fn deleted_with(live: &Objects, first: &Id) -> BTreeSet<Id> {
     deleted
 }
 
-/// Returns whether Kubernetes deletes a claim when these objects are deleted.
-fn goes_with(id: &Id, claim: &Object, deleted: &BTreeSet<Id>) -> bool {
-    let loses_owner = claim.metadata.owner_references.iter().any(|owner| {
-        let group = owner.api_version.split('/').next().unwrap_or_default();
-        let defines_owner = |other: &Id| {
-            other.kind == "CustomResourceDefinition"
-                && other
-                    .name
-                    .split_once('.')
-                    .is_some_and(|(_, rest)| rest == group)
-        };
-        deleted.contains(&Id::new(&owner.kind, &id.namespace, &owner.name))
-            || deleted.iter().any(defines_owner)
+/// Returns the claims that Kubernetes deletes when these objects are deleted.
+fn lost_claims<'a>(live: &'a Objects, deleted: &'a BTreeSet<Id>) -> impl Iterator<Item = &'a Id> {
+    let definitions = (deleted.iter()).filter(|id| id.kind == "CustomResourceDefinition");
+    let groups = definitions.filter_map(|id| Some(id.name.split_once('.')?.1));
+    let groups: BTreeSet<&str> = groups.collect();
+    let claims = live.iter().filter(|(id, _)| id.kind == CLAIM.name);
+    let lost = claims.filter(move |(id, claim)| {
+        let loses_owner = claim.metadata.owner_references.iter().any(|owner| {
+            deleted.contains(&Id::new(&owner.kind, &id.namespace, &owner.name))
+                || groups.contains(owner.api_version.split('/').next().unwrap_or_default())
+        });
+        loses_owner
+            || deleted.contains(id)
+            || deleted.contains(&Id::new(NAMESPACE.name, "", &id.namespace))
     });
-    loses_owner
-        || deleted.contains(id)
-        || deleted.contains(&Id::new(NAMESPACE.name, "", &id.namespace))
+    lost.map(|(id, _)| id)
 }
 
 #[cfg(test)]
+mod revision_tests;
+
+#[cfg(test)]
 mod tests {
-    use serde_json::{Value as Json, json};
+    use serde_json::json;
 
     use super::*;
 
@@ -202,8 +208,7 @@ mod tests {
             })
             .collect();
         let deleted = deleted_with(&live, &Id::of_flux(KUSTOMIZATION, "app"));
-        let id = Id::new(CLAIM.name, "shop", "data");
-        goes_with(&id, &live[&id], &deleted)
+        lost_claims(&live, &deleted).count() == 1
     }
 
     const CLAIM_ID: &str = "shop_data__PersistentVolumeClaim";
