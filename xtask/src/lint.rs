@@ -90,7 +90,9 @@ fn terraform(sh: &Shell) -> Result<()> {
 }
 
 fn workflows(sh: &Shell) -> Result<()> {
-    Ok(cmd!(sh, "actionlint").quiet().run()?)
+    cmd!(sh, "actionlint").quiet().run()?;
+    let example = "examples/pipeline/terraform.yaml";
+    Ok(cmd!(sh, "actionlint {example}").quiet().run()?)
 }
 
 /// The terms are in `.vale/InferaDB`.

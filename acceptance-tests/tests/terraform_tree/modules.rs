@@ -164,6 +164,22 @@ async fn google_modules() {
     test_google_modules(Kind::Terraform).await;
 }
 
+/// Its `for_each` must work while the regions' addresses are unknown.
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs terraform, aws, terraform-provider-aws"]
+async fn the_example_of_the_platform_passes_its_test() {
+    let tree = Tree::with_aws(Kind::Terraform, Install::Override).await;
+    let example = "modules/platform/examples/complete";
+    tree.get(example).await;
+    let tested = tree.run(example, &["test", "-no-color"]).await;
+    assert!(
+        tested.stdout.contains("1 passed, 0 failed"),
+        "{}{}",
+        tested.stdout,
+        tested.stderr
+    );
+}
+
 #[test]
 fn all_modules_are_tested() {
     // `test_google_modules` finds its own.

@@ -1,6 +1,25 @@
 locals {
-  is_on_cloud = var.cloud != "docker"
-  environment = provider::inferadb::parse_id(module.region.id).environment
+  is_on_cloud        = var.cloud != "docker"
+  is_on_digitalocean = var.cloud == "digitalocean"
+  environment        = provider::inferadb::parse_id(module.region.id).environment
+
+  # The gateway's own name. The hosts of apps are in the folder. Only AWS gives a load balancer a name. Elsewhere, sslip.io
+  # resolves a name to the address in it.
+  gateway_name = regex("^(?P<record>[^.]+)\\.(?P<zone>.+)$", (
+    var.cloud == "aws" ? lower(module.region.ingress_address) :
+    local.is_on_cloud ? "${replace(module.region.ingress_address, ".", "-")}.sslip.io" : "api.localhost"
+  ))
+
+  control_plane_keys = [
+    # BEGIN control_plane, which `make docs` derives from the provider
+    # END control_plane
+  ]
+
+  worker_pool_keys = [
+    "order",
+    # BEGIN worker_pool, which `make docs` derives from the provider
+    # END worker_pool
+  ]
 
   # The folder has the other keys of `cluster-settings`. It repeats these two, so the plan fails if it was written for another
   # profile or cloud.
@@ -14,16 +33,14 @@ locals {
     ALLOWED_CLIENT_CIDRS = jsonencode(coalesce(var.allowed_client_cidrs, [var.cidr_block, var.pod_cidr]))
     CLUSTER_NAME         = module.cluster.name
     DEV_REGISTRY_ADDRESS = local.is_on_cloud ? "" : cidrhost(var.cidr_block, -6)
+    DNS_RECORD           = local.gateway_name.record
+    DNS_ZONE             = local.gateway_name.zone
     ENVIRONMENT          = local.environment
     FLEET_CLUSTERS       = jsonencode([{ cluster = module.cluster.name }])
     POD_CIDR             = var.pod_cidr
     PROVIDER_REGION      = module.region.provider_region
     REGION               = var.name
     SECRET_STORE         = local.is_on_cloud ? local.environment : "local"
-
-    # The gateway's own name. The hosts of apps are in the folder.
-    DNS_RECORD = local.is_on_cloud ? replace(module.region.ingress_address, ".", "-") : "api"
-    DNS_ZONE   = local.is_on_cloud ? "sslip.io" : "localhost"
   }
 }
 
@@ -40,6 +57,7 @@ module "region" {
   name            = var.name
   provider_type   = var.cloud
   provider_region = var.region
+  zones           = var.zones
   cidr_block      = var.cidr_block
 
   # The gateway needs the clients' addresses for `allowed_client_cidrs`.
@@ -67,12 +85,12 @@ module "cluster" {
   worker_pools = var.worker_pools
 
   # DigitalOcean does not encrypt the disks of Droplets, and a running cluster cannot add that.
-  disk_encryption     = local.is_on_cloud ? true : null
+  disk_encryption     = local.is_on_digitalocean ? true : null
   deletion_protection = coalesce(var.deletion_protection, var.profile == "production")
 
   cloud_integration                        = local.is_on_cloud ? true : null
   digitalocean_controller_token_wo         = var.digitalocean_controller_token
-  digitalocean_controller_token_wo_version = local.is_on_cloud ? var.secrets_version : null
+  digitalocean_controller_token_wo_version = local.is_on_digitalocean ? var.secrets_version : null
 }
 
 resource "inferadb_flux" "this" {

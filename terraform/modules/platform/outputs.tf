@@ -22,3 +22,14 @@ output "revision" {
   description = "The commit from which Flux syncs the cluster's folder. It is known to other resources once that revision is ready."
   value       = inferadb_flux.this.revision
 }
+
+output "workload_identity" {
+  description = "What the modules `workload-roles` and `pod-role` need to give pods a role on AWS."
+  value = {
+    environment       = local.environment
+    region            = var.name
+    provider_region   = module.region.provider_region
+    cluster_name      = module.cluster.name
+    oidc_provider_arn = module.cluster.oidc_provider_id
+  }
+}

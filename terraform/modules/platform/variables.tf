@@ -9,18 +9,24 @@ variable "profile" {
 }
 
 variable "cloud" {
-  description = "`digitalocean` or `docker`. It must be the cloud of the folder in `flux.path`."
+  description = "`aws`, `digitalocean`, `docker` or `gcp`. It must be the cloud of the folder in `flux.path`. On AWS, also call the module `workload-roles`."
   type        = string
 
   validation {
-    condition     = contains(["digitalocean", "docker"], var.cloud)
-    error_message = "`cloud` must be `digitalocean` or `docker`. On AWS and Google Cloud, the platform's pods need roles that this module does not create. Use `flux inferadb init` there."
+    condition     = contains(["aws", "digitalocean", "docker", "gcp"], var.cloud)
+    error_message = "`cloud` must be `aws`, `digitalocean`, `docker` or `gcp`. On existing machines, use the resources `inferadb_cluster` and `inferadb_flux`."
   }
 }
 
 variable "region" {
   description = "The cloud's region, such as `fra1`. Defaults to the one that `name` stands for."
   type        = string
+  default     = null
+}
+
+variable "zones" {
+  description = "Availability zones. Defaults to the first three of the cloud's region."
+  type        = list(string)
   default     = null
 }
 
@@ -80,11 +86,17 @@ variable "kubernetes_version" {
   type        = string
 }
 
+# With an `object` type, Terraform would drop a misspelled key. The module `talos-cluster` checks the types of these two.
 variable "control_plane" {
   description = "Control-plane nodes, with the keys of this variable in the module `talos-cluster`."
   type        = any
   default     = { count = 3 }
   nullable    = false
+
+  validation {
+    condition     = try(length(setsubtract(keys(var.control_plane), local.control_plane_keys)) == 0, false)
+    error_message = "`control_plane` must be an object with some of the keys `${join("`, `", sort(local.control_plane_keys))}`."
+  }
 }
 
 variable "worker_pools" {
@@ -92,6 +104,11 @@ variable "worker_pools" {
   type        = any
   default     = { general = { count = 3, machine_type = "large" } }
   nullable    = false
+
+  validation {
+    condition     = try(alltrue([for name in keys(var.worker_pools) : length(setsubtract(keys(var.worker_pools[name]), local.worker_pool_keys)) == 0]), false)
+    error_message = "`worker_pools` must map each name to an object with some of the keys `${join("`, `", sort(local.worker_pool_keys))}`."
+  }
 }
 
 variable "talos_patches" {

@@ -51,6 +51,7 @@ variable "oidc_provider_arn" {
 variable "dns_zone" {
   description = "Domain of the DNS zone in which cert-manager can create challenge records, or `null` for no role `cert-manager`."
   type        = string
+  default     = null
 
   validation {
     condition     = var.dns_zone == null || can(regex("^([a-z0-9]([a-z0-9-]*[a-z0-9])?\\.)+[a-z]{2,}$", var.dns_zone))

@@ -24,7 +24,7 @@ pub(super) const GIT_PASSWORD: &str = "the-password-of-git";
 type Kill = Arc<Mutex<Option<(usize, u32)>>>;
 
 /// The API server and the controllers of `flux-live`. They stop when this is dropped.
-pub(super) struct Live {
+pub(crate) struct Live {
     _process: Child,
     _folder: TempDir,
     kubeconfig: String,
@@ -33,7 +33,7 @@ pub(super) struct Live {
 
 impl Live {
     /// Serves the simulated clusters in a network. It has the nodes of a folder in `flux/clusters`.
-    pub(super) async fn start(network: &str, like: &str) -> Self {
+    pub(crate) async fn start(network: &str, like: &str) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let deployment = folder.path().join("deployment");
         for part in ["environments", "flux/clusters"] {
@@ -93,7 +93,7 @@ impl Live {
         Err(String::from_utf8_lossy(&output.stderr).into_owned())
     }
 
-    pub(super) async fn kubectl(&self, arguments: &str) -> String {
+    pub(crate) async fn kubectl(&self, arguments: &str) -> String {
         let answer = self.try_kubectl(arguments).await;
         answer.unwrap_or_else(|error| panic!("kubectl {arguments}: {error}"))
     }
@@ -177,15 +177,15 @@ pub(super) fn git(directory: &Path, arguments: &str) -> String {
 }
 
 /// A checkout, and the server with its remote.
-pub(super) struct Checkout {
+pub(crate) struct Checkout {
     pub(super) path: PathBuf,
-    pub(super) url: String,
+    pub(crate) url: String,
     _remote: TempDir,
 }
 
 impl Checkout {
     /// Makes a repository of a directory. A private one needs [`GIT_PASSWORD`].
-    pub(super) fn new(path: PathBuf, is_private: bool) -> Self {
+    pub(crate) fn new(path: PathBuf, is_private: bool) -> Self {
         let remote = tempfile::tempdir().unwrap();
         git(remote.path(), "init --bare --initial-branch=main");
         git(&path, "init --initial-branch=main");
@@ -208,27 +208,27 @@ impl Checkout {
         }
     }
 
-    pub(super) fn write(&self, file: &str, text: &str) {
+    pub(crate) fn write(&self, file: &str, text: &str) {
         let path = self.path.join(file);
         fs::create_dir_all(path.parent().unwrap()).unwrap();
         fs::write(path, text).unwrap();
     }
 
     /// Commits the changes in these directories, and returns the commit.
-    pub(super) fn commit(&self, directories: &str) -> String {
+    pub(crate) fn commit(&self, directories: &str) -> String {
         git(&self.path, &format!("add --all {directories}"));
         git(&self.path, "commit --message=Change");
         git(&self.path, "rev-parse HEAD")
     }
 
-    pub(super) fn push(&self) {
+    pub(crate) fn push(&self) {
         git(&self.path, "push origin main");
     }
 }
 
 /// Serves the manifests that Flux' own program has, with one controller that the resource must
 /// leave out. Returns the two attributes that name them.
-pub(super) fn manifests() -> String {
+pub(crate) fn manifests() -> String {
     let mut flux = std::process::Command::new(program("flux-installer"));
     flux.args([
         "install",
@@ -239,4 +239,27 @@ pub(super) fn manifests() -> String {
     let sha256 = hex::encode(Sha256::digest(&file));
     let address = test_server::serve(move |_| Response::new(200, file.clone()));
     format!("manifests_url = \"http://{address}/install.yaml\"\nmanifests_sha256 = \"{sha256}\"")
+}
+
+/// Returns a Kustomization that follows the branch.
+pub(super) fn layer(name: &str) -> String {
+    format!(
+        "apiVersion: kustomize.toolkit.fluxcd.io/v1
+kind: Kustomization
+metadata: {{name: {name}, namespace: flux-system}}
+spec:
+  path: ./apps/{name}
+  sourceRef: {{kind: GitRepository, name: flux-system}}
+  interval: 1h
+  prune: true
+  postBuild: {{substituteFrom: [{{kind: ConfigMap, name: cluster-settings}}]}}
+"
+    )
+}
+
+pub(crate) fn config_map(namespace: &str, name: &str, value: &str) -> String {
+    format!(
+        "apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: {name}, namespace: {namespace}}}\n\
+         data:\n  VALUE: {value}\n"
+    )
 }

@@ -2,6 +2,9 @@
 //!
 //! The cloud and the Talos nodes are simulated. `live` connects them to the real programs.
 
-mod live;
+#[path = "../../terraform_tree/hashicorp/mod.rs"]
+mod hashicorp;
+pub(crate) mod live;
+mod pipeline;
 mod platform;
 mod revisions;

@@ -6,36 +6,13 @@ use std::time::Duration;
 use acceptance_macros::acceptance;
 use terraform_driver::{Kind, Outcome, Workspace};
 
-use super::live::{Checkout, GIT_PASSWORD, Live, git, manifests};
+use super::live::{Checkout, GIT_PASSWORD, Live, config_map, git, layer, manifests};
 use crate::harness::leaks::{assert_files_are_free_of, assert_free_of};
 use crate::harness::world::World;
 
 const KEY: &str = "INFERADB_ENCRYPTION_KEY";
 const SHOP_PASSWORD: &str = "the-password-of-the-shop";
 const SHOP_LAYER: &str = "clusters/a/shop.yaml";
-
-/// Returns a Kustomization that follows the branch.
-fn layer(name: &str) -> String {
-    format!(
-        "apiVersion: kustomize.toolkit.fluxcd.io/v1
-kind: Kustomization
-metadata: {{name: {name}, namespace: flux-system}}
-spec:
-  path: ./apps/{name}
-  sourceRef: {{kind: GitRepository, name: flux-system}}
-  interval: 1h
-  prune: true
-  postBuild: {{substituteFrom: [{{kind: ConfigMap, name: cluster-settings}}]}}
-"
-    )
-}
-
-fn config_map(namespace: &str, name: &str, value: &str) -> String {
-    format!(
-        "apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: {name}, namespace: {namespace}}}\n\
-         data:\n  VALUE: {value}\n"
-    )
-}
 
 /// A cluster, and a repository with the app `shop`, which has a volume.
 struct Fleet {

@@ -1,6 +1,7 @@
 //! Clusters on machines that already exist. `lab` has the machines and their configuration.
 
 mod adoption;
+mod flux;
 mod images;
 mod inventory;
 mod lab;

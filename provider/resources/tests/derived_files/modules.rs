@@ -33,6 +33,30 @@ fn each_variable_matches_its_attribute() {
     derive("region", "inferadb_region", &[]);
 }
 
+/// The module `platform` takes the nodes as `any`, so that it can refuse a misspelled key.
+#[test]
+fn the_platform_knows_each_key_of_nodes() {
+    let cluster: Body = read("terraform/modules/talos-cluster/main.tf")
+        .parse()
+        .unwrap();
+    let cluster = &cluster.get_blocks("resource").next().unwrap().body;
+    let path = "terraform/modules/platform/main.tf";
+    let mut main = read(path);
+    for name in ["control_plane", "worker_pool"] {
+        let (_, block) = nested_bodies(cluster)
+            .find(|(other, _)| *other == name)
+            .unwrap();
+        let attributes = block.attributes().map(|attribute| attribute.key.as_str());
+        let mut keys: BTreeSet<&str> = attributes.collect();
+        keys.extend(nested_bodies(block).map(|(key, _)| key));
+        // A pool's name is its key in the map, and a write-only value needs a variable of its own.
+        keys.retain(|key| *key != "name" && !key.ends_with("_wo"));
+        let lines = keys.iter().flat_map(|key| ["\"", key, "\",\n"]);
+        main = with_section(&main, name, &lines.collect::<String>());
+    }
+    assert_up_to_date(path, &main);
+}
+
 /// `blocks` are set partly by hand. Each has the expression for the object with its other values.
 fn derive(module: &str, resource: &str, blocks: &[(&str, &str)]) {
     let paths = ["main", "variables"].map(|file| format!("terraform/modules/{module}/{file}.tf"));

@@ -57,10 +57,19 @@ run "refuses_a_misspelled_key" {
   expect_failures = [var.flux]
 }
 
-run "refuses_a_cloud_whose_roles_it_does_not_create" {
+run "refuses_a_misspelled_key_of_nodes" {
   command = plan
   variables {
-    cloud = "aws"
+    control_plane = { cuont = 1 }
+    worker_pools  = { general = { count = 1, taint = ["dedicated:NoSchedule"] } }
+  }
+  expect_failures = [var.control_plane, var.worker_pools]
+}
+
+run "refuses_existing_machines" {
+  command = plan
+  variables {
+    cloud = "metal"
   }
   expect_failures = [var.cloud]
 }

@@ -8,6 +8,11 @@ variable "cidr_blocks" {
   default     = { nyc1 = "10.60.0.0/16", sfo1 = "10.61.0.0/16", fra1 = "10.62.0.0/16" }
 }
 
+variable "zone_id" {
+  description = "ID of your zone in Route 53."
+  type        = string
+}
+
 variable "controller_token" {
   description = "API token for the clusters' controllers."
   type        = string
@@ -45,7 +50,16 @@ module "platform" {
   secrets                       = { "secret-store/webhook" = { url = var.webhook_url } }
 }
 
-output "addresses" {
-  description = "Address of each region, for your own DNS records."
-  value       = { for name, region in module.platform : name => region.ingress_address }
+# Records of your own, with any provider.
+resource "aws_route53_record" "hello" {
+  for_each = module.platform
+
+  zone_id = var.zone_id
+  name    = "hello.example.com"
+  type    = "A"
+  ttl     = 60
+  records = [each.value.ingress_address]
+
+  set_identifier                   = each.key
+  multivalue_answer_routing_policy = true
 }

@@ -13,8 +13,13 @@ use super::homes::PEOPLE;
 use super::user::User;
 
 /// Keys of `cluster-settings` that depend on the region, and that the module does not set. Only
-/// components with buckets read them.
-const BUCKET_KEYS: [&str; 2] = ["BUCKET_REGION", "BUCKET_HOST"];
+/// the components of a home read them.
+const HOME_KEYS: [&str; 4] = [
+    "AWS_REGION",
+    "BUCKET_HOST",
+    "BUCKET_REGION",
+    "GCP_IDENTITY_PROVIDER",
+];
 
 /// Returns policies that take the names of those in Flux' release.
 fn policies() -> String {
@@ -58,10 +63,14 @@ fn for_module(name: &str, text: &str) -> Option<String> {
     let documents: Vec<&str> = documents
         .filter(|document| !document.contains("\n  name: secret-hello\n"))
         .collect();
-    let mut text = documents
-        .join("---\n")
+    let mut text = documents.join("---\n");
+    for home in ["aws", "digitalocean", "gcp"] {
+        text = text
+            .replace(&format!("    - ../../homes/{home}/app\n"), "")
+            .replace(&format!("homes/{home}/"), "common/local-secrets/");
+    }
+    text = text
         .replace(", { name: secret-hello }", "")
-        .replace("    - ../../homes/digitalocean/app\n", "")
         .replace("kind: OCIRepository, name: flux-system", "kind: GitRepository, name: flux-system")
         // The record of a host needs the address that this apply creates.
         .replace(
@@ -75,7 +84,7 @@ fn for_module(name: &str, text: &str) -> Option<String> {
     assert!(!text.contains("dns-checked"), "only the plugin sets that");
     if name == "cluster-settings.yaml" {
         let mut keys = keys_of_module();
-        keys.extend(BUCKET_KEYS.map(str::to_owned));
+        keys.extend(HOME_KEYS.map(str::to_owned));
         let is_of_region = |line: &&str| {
             keys.iter()
                 .any(|key| line.starts_with(&format!("  {key}:")))
@@ -95,11 +104,12 @@ fn for_module(name: &str, text: &str) -> Option<String> {
 
 /// Returns the files of an environment with the app `hello`, by their paths in the example.
 fn generate(
-    environment: &str,
+    folder_name: &str,
     cluster: &str,
     options: &str,
     host: &str,
 ) -> BTreeMap<String, String> {
+    let (environment, _region) = cluster.split_once('-').unwrap();
     let user = User::new();
     let release = user.release();
     user.init(&format!("{environment} --set release={release} {options}"));
@@ -123,7 +133,7 @@ fn generate(
     folder.insert("kustomization.yaml".to_owned(), list);
 
     files.retain(|path, _| path.starts_with("apps/"));
-    let in_folder = |(name, text)| (format!("flux/clusters/{environment}/{name}"), text);
+    let in_folder = |(name, text)| (format!("flux/clusters/{folder_name}/{name}"), text);
     files.extend(folder.into_iter().map(in_folder));
     let [commit, url] = ["commit", "git"].map(|key| release[key].as_str().unwrap());
     for text in files.values_mut() {
@@ -143,15 +153,27 @@ fn generate(
 
 #[test]
 fn the_platform_example_is_up_to_date() {
-    let trial = format!(
-        "--cloud digitalocean --components monitoring --set alerts.webhook=true --yes \
-         --digitalocean-team 00000000-4a17-4e24-8b7c-20ca6c9fc25b --secret-recipients {} \
-         --git-url https://git.example.com/deploy.git --admin-cidrs 203.0.113.7/32 \
-         --allowed-client-cidrs 0.0.0.0/0",
-        PEOPLE[0]
-    );
+    let team = "--digitalocean-team 00000000-4a17-4e24-8b7c-20ca6c9fc25b";
+    let digitalocean = format!("digitalocean {team} --secret-recipients {}", PEOPLE[0]);
     let mut expected = generate("dev", "dev-local", "--components", "hello.localhost");
-    expected.extend(generate("trial", "trial-nyc1", &trial, "hello.example.com"));
+    for (folder, cloud) in [
+        ("trial", &*digitalocean),
+        ("trial-on-aws", "aws --account 123456789012"),
+        (
+            "trial-on-gcp",
+            "gcp --gcp-project acme-trial --gcp-project-number 123456789012",
+        ),
+    ] {
+        let options = format!(
+            "--cloud {cloud} --components monitoring --set alerts.webhook=true --yes \
+             --git-url https://git.example.com/deploy.git --admin-cidrs 203.0.113.7/32 \
+             --allowed-client-cidrs 0.0.0.0/0"
+        );
+        for (path, text) in generate(folder, "trial-nyc1", &options, "hello.example.com") {
+            // The app is the same on all clouds.
+            expected.entry(path).or_insert(text);
+        }
+    }
 
     let example = repository().join("examples/platform");
     if std::env::var_os("UPDATE_DOCS").is_some() {
