@@ -56,10 +56,8 @@ async fn calls_of_plan(
             *counts.entry(call.action).or_default() += 1;
         }
     }
-    println!(
-        "{clusters} clusters: {} calls",
-        counts.values().sum::<usize>()
-    );
+    let total: usize = counts.values().sum();
+    println!("{clusters} clusters: {total} calls: {counts:?}");
     counts
 }
 

@@ -72,9 +72,9 @@ impl Host {
     }
 
     /// Returns the workflow's and the job's variables. A missing secret is empty, as on GitHub.
-    fn variables(&self, job: &Json) -> impl Iterator<Item = (String, String)> {
+    fn variables(&self, job: &Json) -> Vec<(String, String)> {
         let variables = [&self.workflow["env"], &job["env"]].map(|all| all.as_object().unwrap());
-        variables.into_iter().flatten().map(|(name, value)| {
+        let variables = variables.into_iter().flatten().map(|(name, value)| {
             let value = value.as_str().unwrap();
             let setting = value
                 .strip_prefix("${{ ")
@@ -83,7 +83,8 @@ impl Host {
                 self.settings.get(key).map_or("", |value| value)
             });
             (name.clone(), value.to_owned())
-        })
+        });
+        variables.collect()
     }
 
     /// Runs a job. An error has the name and the output of the step that failed.

@@ -10,7 +10,6 @@ metadata:
     reconcile.fluxcd.io/watch: Enabled # changes trigger a reconciliation
 data:
   PROFILE: "dev"
-  AWS_REGION: ""
   PROVIDER_TYPE: "docker"
   AUTOSCALING_GROUPS: "[]"
   TLS_ISSUER: "self-signed"
@@ -19,7 +18,6 @@ data:
   DASHBOARD_URL: "''"
   HOME_CLOUD: ""
   BUCKET_DOMAIN: ""
-  GCP_IDENTITY_PROVIDER: ""
   ETCD_SNAPSHOTS_SUSPENDED: "true"
   ETCD_SNAPSHOTS_BUCKET: ""
   ETCD_SNAPSHOTS_REGION: ""

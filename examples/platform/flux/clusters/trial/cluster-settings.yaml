@@ -10,7 +10,6 @@ metadata:
     reconcile.fluxcd.io/watch: Enabled # changes trigger a reconciliation
 data:
   PROFILE: "trial"
-  AWS_REGION: ""
   PROVIDER_TYPE: "digitalocean"
   AUTOSCALING_GROUPS: "[]"
   TLS_ISSUER: "cluster-ca"
@@ -19,7 +18,6 @@ data:
   DASHBOARD_URL: "''"
   HOME_CLOUD: "digitalocean"
   BUCKET_DOMAIN: "digitaloceanspaces.com"
-  GCP_IDENTITY_PROVIDER: ""
   ETCD_SNAPSHOTS_SUSPENDED: "true"
   ETCD_SNAPSHOTS_BUCKET: ""
   ETCD_SNAPSHOTS_REGION: ""

@@ -9,7 +9,7 @@ metadata:
 spec:
   path: ./flux/infrastructure/trial/configs
   components:
-    - ../../../homes/digitalocean/configs
+    - ../../../common/local-secrets/configs
     - ../../../optional/monitoring/configs
     - ../../../optional/http-challenge/configs
     - ../../../optional/apps/configs

@@ -9,7 +9,7 @@ metadata:
 spec:
   path: ./flux/infrastructure/trial/controllers
   components:
-    - ../../../homes/digitalocean/controllers
+    - ../../../common/local-secrets/controllers
     - ../../../optional/monitoring/controllers
     - ../../../optional/http-challenge/controllers
     - ../../../optional/apps/controllers

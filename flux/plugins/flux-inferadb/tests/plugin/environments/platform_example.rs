@@ -158,10 +158,13 @@ fn the_platform_example_is_up_to_date() {
     let mut expected = generate("dev", "dev-local", "--components", "hello.localhost");
     for (folder, cloud) in [
         ("trial", &*digitalocean),
-        ("trial-on-aws", "aws --account 123456789012"),
+        (
+            "trial-on-aws",
+            "aws --account 123456789012 --email ops@example.com",
+        ),
         (
             "trial-on-gcp",
-            "gcp --gcp-project acme-trial --gcp-project-number 123456789012",
+            "gcp --gcp-project acme-trial --gcp-project-number 123456789012 --email ops@example.com",
         ),
     ] {
         let options = format!(
