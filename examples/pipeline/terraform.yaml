@@ -39,6 +39,7 @@ jobs:
     timeout-minutes: 30
     env:
       DIGITALOCEAN_TOKEN: ${{ secrets.DIGITALOCEAN_READ_TOKEN }}
+      INFERADB_ENCRYPTION_KEY: withheld
       # A plan needs a value for each ephemeral variable, but saves none.
       TF_VAR_secrets: '{ git_token = "unused", controller_token = "unused", webhook_url = "unused" }'
     steps:

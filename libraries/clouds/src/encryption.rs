@@ -14,6 +14,9 @@ use crate::{Error, Result};
 /// The environment variable with the user's key.
 pub const VARIABLE: &str = "INFERADB_ENCRYPTION_KEY";
 
+/// The value of [`VARIABLE`] in a job that only plans. Another job has the key, and applies.
+const WITHHELD: &str = "withheld";
+
 /// The start of the header in every version. The number of the version follows.
 const HEADER_START: &[u8] = b"inferadb-encrypted-v";
 const HEADER: &[u8] = b"inferadb-encrypted-v1\n";
@@ -26,6 +29,11 @@ pub fn key_file() -> Option<PathBuf> {
     Some(std::env::home_dir()?.join(".config/inferadb/encryption-key"))
 }
 
+/// Returns whether [`VARIABLE`] says that this run lacks the key on purpose.
+pub fn is_withheld() -> bool {
+    std::env::var_os(VARIABLE).is_some_and(|value| value == WITHHELD)
+}
+
 /// The user's key. Has no `Debug`, because it is secret.
 pub struct EncryptionKey(Zeroizing<String>);
 
@@ -36,6 +44,9 @@ impl EncryptionKey {
     ///
     /// If it is too short, not text, or not readable.
     pub fn from_environment() -> Result<Option<Self>> {
+        if is_withheld() {
+            return Ok(None);
+        }
         if let Some(value) = std::env::var_os(VARIABLE).filter(|value| !value.is_empty()) {
             return Self::new(&Zeroizing::new(value.into_string().unwrap_or_default())).map(Some);
         }

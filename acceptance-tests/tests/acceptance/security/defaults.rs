@@ -147,6 +147,11 @@ async fn no_run_without_the_key_writes_plain_text(kind: Kind) {
     let planner = Planner::begin(&world, &mut workspace);
     let refused = workspace.plan().await.unwrap().fails();
     refused.says(&["needs an encryption key", KEY, "openssl rand"]);
+    workspace.set(KEY, "withheld");
+    workspace.plan().await.unwrap().has_changes();
+    let refused = workspace.apply_plan().await.unwrap().fails();
+    refused.says(&["needs an encryption key"]);
+    assert_eq!(world.created_instances(), 0);
     planner.end(&world, &mut workspace);
     workspace.apply().await.unwrap().succeeds();
 

@@ -10,6 +10,7 @@ use tf_provider::{Diagnostic, Diagnostics, Path, Value};
 use tokio::sync::watch;
 
 use super::infrastructure::{cluster_spec, final_state, modified_by_another_run, with_images};
+use super::plan::exposure;
 use super::token_issuer;
 use super::{adoption, listed, moves};
 use crate::cluster::access::hostname;
@@ -38,6 +39,7 @@ pub(super) async fn create(
     let region_context =
         RegionContext::open(cx.provider(), parse_region_id(&plan.region_id)?).await?;
     check_network_overlap(&region_context, &plan)?;
+    exposure::require_key(region_context.cloud.cloud_region().provider_type).await?;
     secrets::check_generation_of_user(&plan)?;
 
     let restore = Restore::open(cx.provider(), &plan).await?;

@@ -50,7 +50,8 @@ async fn key_problem(cloud: ProviderType) -> Option<clouds::Error> {
 /// Refuses to open a public API without an allow list, and a new cluster without a key.
 ///
 /// The provider generates no key. On a CI runner, the key would be deleted with the runner, and
-/// nobody could manage the cluster afterwards.
+/// nobody could manage the cluster afterwards. A job that only plans says that it lacks the key on
+/// purpose, and the creation then checks the key.
 pub(super) async fn check(context: Context<'_>, errors: &mut Diagnostics) {
     let Some(cloud) = context.plan.cloud() else {
         return;
@@ -62,12 +63,20 @@ pub(super) async fn check(context: Context<'_>, errors: &mut Diagnostics) {
         });
         errors.extend(would_open.then(|| missing_list(name)));
     }
-    if context.prior.is_none()
-        && let Some(problem) = key_problem(cloud).await
-    {
-        let summary = format!("A new cluster on `{cloud}` needs an encryption key");
-        errors.push(diagnostics::read_error(&summary, &problem));
+    if context.prior.is_none() && !encryption::is_withheld() {
+        errors.extend(require_key(cloud).await.err());
     }
+}
+
+/// Refuses a new cluster whose secrets cannot be encrypted.
+pub(in crate::cluster::resource) async fn require_key(
+    cloud: ProviderType,
+) -> Result<(), Diagnostic> {
+    let summary = format!("A new cluster on `{cloud}` needs an encryption key");
+    let problem = key_problem(cloud).await;
+    problem.map_or(Ok(()), |problem| {
+        Err(diagnostics::read_error(&summary, &problem))
+    })
 }
 
 fn missing_list(name: &str) -> Diagnostic {

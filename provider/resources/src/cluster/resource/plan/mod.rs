@@ -22,7 +22,7 @@ mod disk_encryption;
 mod disk_key;
 pub(super) mod erasures;
 mod etcd_snapshots;
-mod exposure;
+pub(super) mod exposure;
 mod extensions;
 mod firewall;
 mod groups;
