@@ -112,6 +112,20 @@ pub(crate) struct Private {
 mod tests {
     use super::*;
 
+    /// No frozen state has this resource, because it needs a real API server.
+    #[test]
+    fn reads_the_private_state_of_format_4() {
+        let stored = serde_json::json!({
+            "revision": {"commit": "c", "digest": "d", "objects": [{
+                "kind": "Kustomization", "namespace": "flux-system", "name": "shop",
+                "spec": {"path": "apps/shop"}, "patches": "0011223344556677",
+            }]},
+            "secrets": ["shop/env"],
+        });
+        let private: Private = serde_json::from_value(stored.clone()).unwrap();
+        assert_eq!(serde_json::to_value(private).unwrap(), stored);
+    }
+
     #[test]
     fn installs_the_flux_of_versions_yaml() {
         let versions = include_str!("../../../../versions.yaml");
