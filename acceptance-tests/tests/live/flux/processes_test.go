@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"net"
 	"os"
 	"os/exec"
@@ -81,11 +82,16 @@ func (c *cluster) log(name string) string {
 	return filepath.Join(*build, "flux-live", cmp.Or(*logs, c.name), name+".log")
 }
 
-// freeAddress returns an unused address on loopback.
+// freeAddress returns an unused address on loopback. Its port is below the ephemeral range, in which the kernel can give a port to
+// any connection before the program listens on it.
 func freeAddress() string {
-	listener := must(net.Listen("tcp", "127.0.0.1:0"))
-	defer listener.Close()
-	return listener.Addr().String()
+	for range 100 {
+		if listener, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", 15_000+rand.IntN(15_000))); err == nil {
+			defer listener.Close()
+			return listener.Addr().String()
+		}
+	}
+	panic("no port is free")
 }
 
 func tail(text string, count int) string {

@@ -105,12 +105,7 @@ async fn accept(
 async fn forward(client: TcpStream, address: Ipv4Addr, route: Route, idle_timeout: Duration) {
     match route {
         Route::To(target) => {
-            let connect = async {
-                let socket = TcpSocket::new_v4()?;
-                socket.bind(SocketAddr::from((address, 0)))?;
-                socket.connect(SocketAddr::V4(target)).await
-            };
-            let connecting = tokio::time::timeout(CONNECT_TIMEOUT, connect).await;
+            let connecting = tokio::time::timeout(CONNECT_TIMEOUT, connect(address, target)).await;
             if let Ok(Ok(server)) = connecting {
                 let _ = client.set_nodelay(true);
                 let _ = server.set_nodelay(true);
@@ -124,12 +119,17 @@ async fn forward(client: TcpStream, address: Ipv4Addr, route: Route, idle_timeou
 
 /// Whether the target accepts a connection from this address in time.
 pub async fn accepts_connections(from: Ipv4Addr, target: SocketAddrV4, limit: Duration) -> bool {
-    let connect = async {
-        let socket = TcpSocket::new_v4()?;
-        socket.bind(SocketAddr::from((from, 0)))?;
-        socket.connect(SocketAddr::V4(target)).await
-    };
-    matches!(tokio::time::timeout(limit, connect).await, Ok(Ok(_)))
+    let connecting = tokio::time::timeout(limit, connect(from, target));
+    matches!(connecting.await, Ok(Ok(_)))
+}
+
+async fn connect(from: Ipv4Addr, target: SocketAddrV4) -> std::io::Result<TcpStream> {
+    let socket = TcpSocket::new_v4()?;
+    // Talos' ports are in the ephemeral range. Without this, a closed connection from such a port
+    // keeps the next sandbox with this address from listening there.
+    socket.set_reuseaddr(true)?;
+    socket.bind(SocketAddr::from((from, 0)))?;
+    socket.connect(SocketAddr::V4(target)).await
 }
 
 #[cfg(test)]
