@@ -47,6 +47,15 @@ pub enum Pod {
     ZonalVolume,
 }
 
+/// A workload that holds the pool `general`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Holder {
+    /// It empties and releases what is announced, while the apply waits.
+    Releases,
+    /// It refuses each announcement.
+    Refuses,
+}
+
 /// A configuration of a cluster. Versions are minor versions. Other numbers without a unit only
 /// tell values apart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -56,6 +65,7 @@ pub struct Config {
     pub reattaches_machines: bool,
     pub restores: bool,
     pub pod: Option<Pod>,
+    pub holder: Option<Holder>,
     pub accepts_volume_loss: bool,
     pub control_plane: Nodes,
     pub workers: Nodes,
@@ -224,6 +234,7 @@ impl Config {
             reattaches_machines: true,
             restores: false,
             pod: None,
+            holder: None,
             accepts_volume_loss: false,
             control_plane: nodes(control_plane),
             workers: nodes(workers),

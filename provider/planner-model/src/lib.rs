@@ -10,6 +10,7 @@
 mod apply;
 mod config;
 mod fault;
+mod holder;
 pub mod listed;
 mod machine;
 mod observe;
@@ -22,7 +23,7 @@ mod workloads;
 mod world;
 
 pub use self::apply::{Apply, Moment, Pace, Run, Stop};
-pub use self::config::{Change, Config, Defect, Nodes, Pod, Pool, Zone};
+pub use self::config::{Change, Config, Defect, Holder, Nodes, Pod, Pool, Zone};
 pub use self::fault::Fault;
 pub use self::machine::{Id, Machine, Operation};
 pub use self::plans::{Planner, Plans};

@@ -48,6 +48,8 @@ pub enum Operation {
     ChangeGroup,
     Detach,
     Attach,
+    Announce,
+    Release,
     Task,
 }
 

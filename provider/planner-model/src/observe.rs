@@ -212,6 +212,9 @@ impl Provider {
             api_responds: world.api_responds(),
             is_etcd_full: world.is_etcd_full && world.has_quorum(),
             workloads: self.workloads(world),
+            holds: (self.config.holder)
+                .filter(|_| world.api_responds())
+                .map(|_| world.board.observe()),
             rotates_cas: self.rotates(),
             deferred_repairs: BTreeSet::new(),
             released: BTreeSet::new(),
@@ -313,6 +316,7 @@ impl Provider {
         planner::Machine {
             id: MachineId(String::from_utf8_lossy(&id.in_cloud()).into_owned()),
             node: id.node(),
+            kubernetes_name: None,
             zone: machine.zone.into(),
             machine_type: machine.machine_type.to_string(),
             generation: machine.generation.into(),

@@ -30,6 +30,9 @@ pub enum Property {
     Evictions,
     /// While a health check of the user fails, no named node in service is drained.
     Health,
+    /// Nothing leaves a held pool for good before its holder has emptied it, and a pool's announced
+    /// size never counts a node that is still to come.
+    Holds,
     /// No workload keeps a missing node from being created.
     Progress,
     /// A plan names what will block it, and its apply destroys nothing until then.
@@ -389,6 +392,10 @@ pub(crate) fn check_result(
     if !world.api_responds() {
         return forbid(warnings.is_empty(), "the API is down without a warning");
     }
+    forbid(
+        config.holder.is_some() && !world.is_etcd_full && !world.board.announces_only(config),
+        "the announcement differs",
+    )?;
     forbid(
         world.lost_voters + world.lost_learners > 0,
         "etcd has members without a machine",

@@ -348,6 +348,7 @@ impl fmt::Display for Scenario {
         }
         let traits = [
             (self.base.has_storage_pool, "storage pool"),
+            (self.base.holder.is_some(), "a holder"),
             (self.base.autoscales, "autoscaling"),
             (self.base.rebuilds_machines, "the cloud rebuilds machines"),
             (self.base.restores, "from a snapshot"),

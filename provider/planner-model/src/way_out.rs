@@ -3,8 +3,8 @@
 
 use planner::Refusal;
 
-use crate::apply::{DISRUPTIONS, EVICTION, SPACE, Stop, VOLUMES};
-use crate::config::{Config, Pod, minor, supported_kubernetes};
+use crate::apply::{DISRUPTIONS, EVICTION, RELEASE, SPACE, Stop, VOLUMES};
+use crate::config::{Config, Holder, Pod, minor, supported_kubernetes};
 use crate::machine::{Machine, Member, Status};
 use crate::properties::{Property, Violation};
 use crate::world::World;
@@ -160,6 +160,10 @@ fn unblock(stop: &Stop, world: &mut World, config: &mut Config) -> Option<&'stat
                     .take_if(|pod| matches!(pod, Pod::Protected | Pod::Stuck | Pod::Degraded));
             }
             "the user allows the eviction"
+        }
+        Stop::Lacks(RELEASE) => {
+            config.holder = Some(Holder::Releases);
+            "the user removes the holder's reason"
         }
         Stop::Lacks(VOLUMES) => {
             for machine in &mut world.machines {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use planner::Limits;
 
 use crate::config::{Config, Pod, Pool, Zone};
+use crate::holder::Board;
 use crate::machine::{Id, Machine, Member, Operation, Status, Template, UNNAMED};
 
 /// Everything that outlasts an apply. The default has no cluster.
@@ -34,6 +35,7 @@ pub struct World {
     pub(crate) ca_of_snapshot: u8,
     /// The zone of a volume whose pod runs only in the main pool.
     pub(crate) volume_zone: Option<Zone>,
+    pub(crate) board: Board,
 
     pub(crate) lost_zone: Option<Zone>,
     pub(crate) lacks_capacity: bool,

@@ -147,7 +147,15 @@ impl Approval {
     /// A partial approval expects some, so only the next step counts.
     pub fn excess(&self, plan: &Plan) -> BTreeSet<String> {
         let mut excess = BTreeSet::new();
-        let checked = if self.is_partial { 1 } else { plan.steps.len() };
+        let checked = if self.is_partial {
+            // Holders would empty the announced nodes, although their deletion is not approved.
+            let steps = plan.steps.iter();
+            1 + steps
+                .take_while(|planned| planned.step.announces_departures())
+                .count()
+        } else {
+            plan.steps.len()
+        };
         for planned in plan.steps.iter().take(checked) {
             if self.is_partial && planned.step.begins_replacement() {
                 excess.insert("begin to replace nodes".to_owned());

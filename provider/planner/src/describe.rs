@@ -131,7 +131,7 @@ impl<'a> Writer<'a> {
                 for target in targets {
                     if let Some(phrase) = self.of_action(*action, target) {
                         self.add(planned, phrase, Some((&target.node, None)));
-                    } else if planned.is_irreversible
+                    } else if (planned.is_irreversible || !planned.awaited_holds.is_empty())
                         && let Some(line) = self
                             .lines
                             .iter_mut()
@@ -263,6 +263,18 @@ impl<'a> Writer<'a> {
             .filter(move |group| group.pool == pool)
     }
 
+    /// Returns whether an announcement corrects the cluster's, instead of accompanying other steps.
+    fn is_own_reason(&self, announcement: &Step) -> bool {
+        let first = self.plan.steps.first();
+        first.is_some_and(|first| std::ptr::eq(&raw const first.step, announcement))
+            && !announcement.announces_departures()
+    }
+
+    fn only_tidies_up(&self) -> bool {
+        let mut steps = self.plan.steps.iter();
+        steps.all(|planned| matches!(planned.step, Step::Announce(_) | Step::Task(Task::CleanUp)))
+    }
+
     fn sentence(&self, step: &Step) -> Option<String> {
         let sentence = match step {
             Step::RemoveLostMembers => "Remove the etcd members of machines that no longer exist",
@@ -344,7 +356,10 @@ impl<'a> Writer<'a> {
             Step::Task(Task::PrepareKubernetes) => {
                 "Check for objects of removed APIs, and pull the images of Kubernetes"
             }
-            Step::Task(Task::CleanUp) if self.plan.steps.len() == 1 => {
+            Step::Announce(_) if self.is_own_reason(step) => {
+                "Announce the sizes of the worker pools, and that no node leaves"
+            }
+            Step::Task(Task::CleanUp) if self.observed.has_leftovers && self.only_tidies_up() => {
                 "Delete the Node objects of machines that no longer exist"
             }
             _ => return None,
@@ -419,8 +434,15 @@ impl Line<'_> {
             .any(|planned| planned.is_irreversible)
             .then_some("This step cannot be undone.");
         let notes = outage.into_iter().chain(irreversible).map(str::to_owned);
+        let holds: BTreeSet<&String> = (self.steps.iter())
+            .flat_map(|planned| planned.awaited_holds.keys())
+            .collect();
+        let waits = holds
+            .into_iter()
+            .map(|name| format!("Waits until the hold `{name}` releases the nodes."));
         std::iter::once(first)
             .chain(config_changes)
+            .chain(waits)
             .chain(notes)
             .collect::<Vec<_>>()
             .join("\n   ")

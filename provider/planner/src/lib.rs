@@ -10,6 +10,7 @@
 
 mod addon;
 mod approval;
+mod departures;
 mod describe;
 mod identity;
 mod impact;
@@ -32,6 +33,7 @@ pub use semver::Version;
 
 pub use self::addon::{Addon, Addons};
 pub use self::approval::Approval;
+pub use self::departures::{Holds, Objection, Objections};
 pub use self::identity::{MachineId, Trust};
 pub use self::observation::{
     Component, ConfigChange, Disk, Etcd, Group, Issuer, Machine, Observation, Phase, Power, Task,

@@ -6,6 +6,7 @@ use semver::Version;
 use serde::{Deserialize, Serialize};
 
 use crate::addon::Addons;
+use crate::departures::Holds;
 use crate::identity::{MachineId, Trust};
 use crate::spec::NodeName;
 use crate::workloads::Workloads;
@@ -37,6 +38,8 @@ pub struct Observation {
     pub is_etcd_full: bool,
     /// Empty if the Kubernetes API does not return them.
     pub workloads: Workloads,
+    /// `None` if the Kubernetes API does not return them.
+    pub holds: Option<Holds>,
     /// Whether the cluster moves to new CAs.
     pub rotates_cas: bool,
     /// The add-ons whose objects may lag behind machine configs that are already current.
@@ -106,6 +109,8 @@ pub struct Machine {
     pub id: MachineId,
     /// The node that the machine belongs to. During a replacement, two machines have the same.
     pub node: NodeName,
+    /// The name of its Node object, if it has one.
+    pub kubernetes_name: Option<String>,
     /// Zone.
     pub zone: String,
     /// The cloud's name of its type.

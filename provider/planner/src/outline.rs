@@ -37,6 +37,7 @@ fn identify(step: &Step) -> (String, Option<&NodeName>) {
         }
         Step::ApplyGroups { pool, trust, .. } => (format!("ApplyGroups {pool} {trust:?}"), None),
         Step::SetTargets(_) => ("SetTargets".to_owned(), None),
+        Step::Announce(_) => ("Announce".to_owned(), None),
         _ => (format!("{step:?}"), None),
     }
 }

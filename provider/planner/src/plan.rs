@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use crate::departures::Objections;
 use crate::identity::Trust;
 use crate::observation::{Component, Disk, Issuer, Machine, Observation, Phase, Power, Task};
 use crate::refusal::Refusal;
@@ -34,10 +35,12 @@ pub struct PlannedStep {
     pub interrupts_api: bool,
     /// Whether the previous configuration can no longer be applied afterwards.
     pub is_irreversible: bool,
-    /// Whether it must not begin while the volumes and disruption budgets cannot be read.
+    /// Whether it must not begin while the volumes, disruption budgets or holds cannot be read.
     pub needs_workloads: bool,
     /// The budgets that block this step or a later one, if it must not begin while they do.
     pub awaited_budgets: BTreeSet<String>,
+    /// The holds that keep it from beginning, by name.
+    pub awaited_holds: Objections,
 }
 
 /// Plans all steps.
@@ -54,7 +57,7 @@ pub fn plan(spec: &Spec, observed: &Observation) -> Result<Plan, Refusal> {
         + spec.group_pools.len()
         + observed.machines.len()
         + observed.groups.len();
-    while let Some(step) = rules::next(&View::new(spec, &result)).transpose()? {
+    while let Some((step, awaited_holds)) = next_step(&View::new(spec, &result))? {
         // If a rule kept choosing a step whose predicted result does not satisfy it, the plan would
         // hang and use up all memory.
         if steps.len() > MAX_STEPS_EACH * parts {
@@ -84,6 +87,7 @@ pub fn plan(spec: &Spec, observed: &Observation) -> Result<Plan, Refusal> {
             is_irreversible,
             needs_workloads,
             awaited_budgets: BTreeSet::new(),
+            awaited_holds,
         });
     }
     // Backwards, so that each step also awaits the budgets that block later steps. Otherwise, the
@@ -109,6 +113,7 @@ pub fn plan(spec: &Spec, observed: &Observation) -> Result<Plan, Refusal> {
                 is_irreversible: false,
                 needs_workloads: false,
                 awaited_budgets: BTreeSet::new(),
+                awaited_holds: Objections::new(),
             },
         );
     }
@@ -124,6 +129,14 @@ pub fn plan(spec: &Spec, observed: &Observation) -> Result<Plan, Refusal> {
         steps,
         result,
     })
+}
+
+/// Returns the next step, and the holds that keep it from beginning.
+fn next_step(view: &View<'_>) -> Result<Option<(Step, Objections)>, Refusal> {
+    Ok(rules::next(view).transpose()?.map(|step| {
+        let objections = view.objections_to(&step);
+        (step, objections)
+    }))
 }
 
 fn refuse_misplaced(observed: &Observation) -> Result<(), Refusal> {

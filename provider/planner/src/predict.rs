@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, HashSet};
 
+use holds::Announcement;
 use semver::Version;
 
 use crate::addon::Addons;
@@ -99,6 +100,14 @@ pub(crate) fn apply(spec: &Spec, observed: &mut Observation, step: &Step, number
                 .groups
                 .retain(|group| group.pool != *pool || !zones.contains(&group.zone));
         }
+        Step::Announce(pools) => {
+            if let Some(holds) = &mut observed.holds {
+                holds.announcement = Some(Announcement {
+                    id: format!("of step {number}"),
+                    pools: pools.clone(),
+                });
+            }
+        }
         Step::Task(task) => drop(observed.completed.insert(*task)),
     }
 }
@@ -173,6 +182,7 @@ fn new_machine(spec: &Spec, new: &NewNode, kubernetes: &Version, number: usize) 
     Some(Machine {
         id: MachineId(format!("{node} of step {number}")),
         node: node.clone(),
+        kubernetes_name: None,
         zone: new.zone.clone(),
         machine_type: pool.machine_type.clone(),
         generation: pool.generation(node.index),

@@ -58,6 +58,8 @@ pub enum Step {
         /// The zones of the groups.
         zones: Vec<String>,
     },
+    /// Announces these worker pools to the workloads, under a new ID.
+    Announce(BTreeMap<String, holds::Pool>),
     /// A step for the whole cluster.
     Task(Task),
 }
@@ -181,6 +183,11 @@ impl Step {
         }
     }
 
+    /// Returns whether it lets workloads begin to empty nodes.
+    pub(crate) fn announces_departures(&self) -> bool {
+        matches!(self, Self::Announce(pools) if pools.values().any(|pool| !pool.leaving.is_empty()))
+    }
+
     /// Returns whether it can harm what runs in a cluster. A change in place counts too, because a
     /// bad patch needs no reboot to break a node. Adding or starting nodes does not.
     pub fn disrupts(&self) -> bool {
@@ -193,6 +200,7 @@ impl Step {
             Self::Create { .. }
             | Self::RemoveLostMembers
             | Self::SetTargets(_)
+            | Self::Announce(_)
             | Self::ApplyGroups { .. } => false,
         }
     }

@@ -18,6 +18,8 @@ pub(crate) const EVICTION: &str = "the eviction of pods";
 pub(crate) const DISRUPTIONS: &str = "a budget that allows disruptions";
 /// What a step lacks if it does not begin because the workloads cannot be read.
 pub(crate) const VOLUMES: &str = "the list of volumes";
+/// What a step lacks if a holder refuses it.
+pub(crate) const RELEASE: &str = "the release of nodes";
 /// What a step lacks if etcd refuses its writes.
 pub(crate) const SPACE: &str = "space in etcd";
 

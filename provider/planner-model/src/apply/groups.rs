@@ -210,6 +210,7 @@ impl Executor {
     }
 
     fn detach(&mut self, id: Id, group: Group) -> Outcome {
+        self.check_release_of_group(group)?;
         self.operate(Operation::Detach, Some(id), |world| {
             world.update(id, |machine| {
                 machine.is_detached = true;

@@ -4,13 +4,14 @@
 mod cluster;
 mod executor;
 mod groups;
+mod holds;
 mod nodes;
 
 use std::rc::Rc;
 
 use planner::{Action, Approval, Plan, Refusal, Step};
 
-pub(crate) use self::executor::{DISRUPTIONS, EVICTION, SPACE, VOLUMES};
+pub(crate) use self::executor::{DISRUPTIONS, EVICTION, RELEASE, SPACE, VOLUMES};
 use self::executor::{Executor, require};
 pub use self::executor::{Moment, Pace, Stop};
 use crate::config::{Config, Pod, Pool};
@@ -156,6 +157,9 @@ impl Apply {
                 "unreadable volumes keep a lost member from being replaced",
             )?;
         }
+        if what == RELEASE {
+            return check_blocked(world, config);
+        }
         if ![EVICTION, DISRUPTIONS].contains(&what) {
             return Ok(());
         }
@@ -264,6 +268,10 @@ impl Apply {
                 require(executor.world.lists_workloads(), VOLUMES)?;
                 continue;
             }
+            if !first.awaited_holds.is_empty() {
+                executor.wait_for_holder()?;
+                continue;
+            }
             executor.begin(&plan)?;
             executor.settle_at(Pace::Racing)?;
             executor.run_step(&first.step)?;
@@ -298,6 +306,7 @@ impl Executor {
             Step::ApplyGroups { pool, sizes, trust } => self.apply_groups(pool, sizes, *trust),
             Step::RollGroups { pool, trust } => self.roll_groups(pool, *trust),
             Step::RemoveGroups { pool, zones } => self.remove_groups(pool, zones),
+            Step::Announce(pools) => self.announce(pools),
             Step::Task(task) => self.run_task(*task),
         }
     }

@@ -330,6 +330,7 @@ impl Executor {
     }
 
     pub(super) fn remove(&mut self, id: Id) -> Outcome {
+        self.check_release_of_machine(id)?;
         let observed = self.observed_world();
         let before = self.observed(id).filter(Machine::is_control_plane);
         let skips_drain =

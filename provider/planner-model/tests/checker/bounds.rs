@@ -8,7 +8,7 @@ use crate::scenarios::{
     with_pod, with_pods,
 };
 
-fn holds(scenarios: &[Vec<Scenario>]) {
+pub(crate) fn holds(scenarios: &[Vec<Scenario>]) {
     let report = check(planner::plan, scenarios.concat());
     println!("{report}");
     assert!(report.transitions > 0 && report.counterexamples.is_empty());

@@ -3,6 +3,7 @@
 #![cfg(test)]
 
 mod bounds;
+mod holds;
 mod listed;
 mod plans;
 mod planted_bugs;

@@ -5,6 +5,7 @@
 //! that all rules share. A machine *stays* or *goes*, as `view` has decided.
 
 mod addons;
+mod announcements;
 mod control_plane;
 mod creation;
 mod groups;
@@ -52,6 +53,7 @@ fn create(view: &View<'_>, restores: bool, may_have_etcd: bool) -> Rule {
     groups::apply(view)?;
     groups::roll(view)?;
     groups::remove(view)?;
+    announcements::conclude(view)?;
     clean_up(view)
 }
 
@@ -62,6 +64,8 @@ fn update(view: &View<'_>) -> Rule {
     listed::refuse_replacements(view)?;
     // Before any control-plane machine gets a config, or is replaced.
     addons::mark(view)?;
+    // Before any wait, because a holder keeps emptying the announced nodes meanwhile.
+    announcements::withdraw(view)?;
     // Before any wait, because a stopped machine never responds, and may be needed for the quorum.
     repair::start(view)?;
     // Before any change of a config, which would make settings permanent that nobody has tested.
@@ -76,6 +80,10 @@ fn update(view: &View<'_>) -> Rule {
     // not wait, so that an outage alone plans no update.
     if change.is_break() {
         repair::wait_for_quorum(view)?;
+    }
+    // Here, so that no rule can take a node away unannounced.
+    if let Break(Ok(step)) = &change {
+        announcements::precede(view, step)?;
     }
     change
 }
@@ -104,7 +112,10 @@ fn change(view: &View<'_>) -> Rule {
     let next = roll_out(view);
     if let Break(Ok(step)) = &next {
         let evicts = needs_evictions(view.observed, step);
-        if evicts || !view.observed.workloads.budgets.is_empty() {
+        let holds = view.observed.holds.as_ref();
+        let may_be_held =
+            holds.is_some_and(|holds| !holds.holders.is_empty()) && view.taken_by(step).is_some();
+        if evicts || may_be_held || !view.observed.workloads.budgets.is_empty() {
             add_nodes(view)?;
         }
         if evicts {
@@ -183,6 +194,7 @@ fn roll_out(view: &View<'_>) -> Rule {
     groups::roll(view)?;
     groups::remove(view)?;
     workers::set_targets(view)?;
+    announcements::conclude(view)?;
     clean_up(view)
 }
 
