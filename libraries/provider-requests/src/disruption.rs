@@ -9,6 +9,10 @@ use serde::{Deserialize, Serialize};
 /// The environment variable that limits the [`Disruption`] of all clusters of a run.
 pub const MAX_DISRUPTION: &str = "INFERADB_MAX_DISRUPTION";
 
+/// The environment variable with which the plan of a destroy only warns about holds. Its apply
+/// still fails while the cluster is held.
+pub const PREVIEW_DESTROY: &str = "INFERADB_PREVIEW_DESTROY";
+
 /// The most that an apply does to running nodes. Each level includes those before it. The restart
 /// of a cluster's only API server counts as a reboot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum, Serialize, Deserialize)]

@@ -3,7 +3,7 @@
 
 use std::str::FromStr;
 
-use provider_requests::{Disruption, MAX_DISRUPTION};
+use provider_requests::{Disruption, MAX_DISRUPTION, PREVIEW_DESTROY};
 use tf_provider::{Diagnostic, Value};
 
 use crate::gate::{Gate, SKIP_GATE};
@@ -21,6 +21,8 @@ pub(crate) struct Safeguards {
     pub(crate) skip_global_services: bool,
     /// Whether a missing inventory is lost, and not just in another place.
     pub(crate) rebuild_inventory: bool,
+    /// Whether the plan of a destroy only lists what it would delete once the holds allow it.
+    pub(crate) previews_destroy: bool,
 }
 
 impl Safeguards {
@@ -35,6 +37,7 @@ impl Safeguards {
             skip_global_services: variable(SKIP_GLOBAL_SERVICES, "`true` or `false`")?
                 == Some(true),
             rebuild_inventory: variable(REBUILD_INVENTORY, "`true` or `false`")? == Some(true),
+            previews_destroy: variable(PREVIEW_DESTROY, "`true` or `false`")? == Some(true),
         };
         if safeguards.strict_refresh && safeguards.skip_global_services {
             return Err(

@@ -12,6 +12,7 @@ use time::format_description::well_known::Rfc3339;
 use super::assertions::credentials;
 
 const NODES: &str = "/api/v1/nodes";
+const APPLY: &str = "?fieldManager=test";
 
 async fn send(
     kubeconfig: &str,
@@ -27,9 +28,14 @@ async fn send(
     config.proxy_url = None;
     config.read_timeout = Some(Duration::from_secs(30));
     let request = http::Request::builder().method(method).uri(path);
+    let content_type = if path.ends_with(APPLY) {
+        "application/apply-patch+yaml"
+    } else {
+        "application/merge-patch+json"
+    };
     let request = match patch {
         Some(patch) => request
-            .header("content-type", "application/merge-patch+json")
+            .header("content-type", content_type)
             .body(patch.to_string().into_bytes()),
         None => request.body(Vec::new()),
     };
@@ -52,6 +58,11 @@ async fn send_as_admin(
 /// Returns an object or a list.
 pub(crate) async fn get(workspace: &Workspace, path: &str) -> Json {
     send_as_admin(workspace, "GET", path, None).await
+}
+
+/// Applies an object on the server, which creates it if it is missing.
+pub(crate) async fn apply(workspace: &Workspace, path: &str, object: &Json) {
+    send_as_admin(workspace, "PATCH", &format!("{path}{APPLY}"), Some(object)).await;
 }
 
 /// Changes an object with a merge patch.

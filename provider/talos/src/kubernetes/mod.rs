@@ -8,6 +8,7 @@ mod client;
 mod error;
 mod failure;
 mod health_checks;
+mod holds;
 mod host_pods;
 mod manifests;
 mod node_watch;

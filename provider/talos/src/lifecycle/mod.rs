@@ -5,6 +5,7 @@
 //! interrupted, run it again: it continues where it stopped. The exception is
 //! [`Operation::reboot_node`], which cannot know why it is called.
 
+mod announcements;
 mod baseline;
 mod blockers;
 mod bootstrap;

@@ -14,7 +14,7 @@ use tokio::time::sleep;
 use super::capacity::Capacity;
 use super::errors::health_check_error;
 use super::progress::{Position, Warnings};
-use super::run::{Context, ObservedNode};
+use super::run::{Context, ObservedNode, RESPONSE_TIMEOUT};
 use super::steps::addons::{mark_addons, update_addons};
 use super::steps::bootstrap::bootstrap_etcd;
 use super::steps::change_disk::change_disk;
@@ -97,6 +97,10 @@ pub(crate) async fn run_step(
         }
         Step::RollGroups { pool, trust } => Box::pin(roll_groups(cx, pool, *trust)).await?,
         Step::RemoveGroups { pool, zones } => Box::pin(remove_groups(cx, pool, zones)).await?,
+        Step::Announce(pools) => {
+            let announced = Box::pin(cx.within(RESPONSE_TIMEOUT).announce(pools)).await;
+            announced.map_err(|error| cx.wait_error(error))?;
+        }
         Step::Task(task) => {
             run_task(cx, plan, *task).await?;
             // Only after it has succeeded, because the planner does not choose a completed task
@@ -124,7 +128,9 @@ fn subject(step: &Step) -> String {
         | Step::RemoveGroups { pool, .. } => {
             return format!("pool {pool}");
         }
-        Step::RemoveLostMembers | Step::SetTargets(_) | Step::Task(_) => return String::new(),
+        Step::RemoveLostMembers | Step::SetTargets(_) | Step::Announce(_) | Step::Task(_) => {
+            return String::new();
+        }
     };
     if let [only] = nodes[..] {
         only.to_string()

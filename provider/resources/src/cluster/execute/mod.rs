@@ -10,6 +10,7 @@ pub(crate) mod errors;
 pub(crate) mod handover;
 pub(crate) mod image_loss;
 pub(crate) mod images;
+pub(crate) mod objections;
 mod preconditions;
 mod progress;
 pub(crate) mod refusals;

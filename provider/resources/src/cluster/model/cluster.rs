@@ -210,6 +210,11 @@ pub(crate) struct ClusterModel {
     /// a tag. To destroy the cluster, set this to `false` and apply first.
     #[attr(optional, default = false)]
     pub(crate) deletion_protection: Value<bool>,
+    /// Whether to destroy or replace the cluster although its holds cannot be read, because it is
+    /// lost. Apply this setting first, which works without the cluster. A hold that can be read
+    /// still counts. Defaults to `false`.
+    #[attr(optional)]
+    pub(crate) destroy_if_unreachable: Value<bool>,
     /// Tags for all cloud resources of the cluster. They override the provider's `default_tags`.
     #[attr(optional, validate = crate::tags::check)]
     pub(crate) tags: Value<BTreeMap<String, Value<String>>>,

@@ -38,6 +38,7 @@ impl ClusterModel {
             metal,
             erased_disks: plan.erased_disks.clone(),
             deletion_protection: plan.deletion_protection.clone(),
+            destroy_if_unreachable: plan.destroy_if_unreachable.clone(),
             delete_volumes: plan.delete_volumes.clone(),
             drain_timeout: plan.drain_timeout.clone(),
             health_check: plan.health_check.clone(),

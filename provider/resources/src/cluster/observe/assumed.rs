@@ -131,6 +131,8 @@ impl Facts {
             .any(|machine| machine.pool.is_none() && machine.is_started);
         Self {
             addons: previous.addons.clone(),
+            // Otherwise, the revert of a failed apply would not withdraw its announcement.
+            holds: previous.holds.clone(),
             attempted_paths: previous.attempted_paths.clone(),
             lost_members: previous
                 .lost_members

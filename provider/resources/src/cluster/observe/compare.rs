@@ -83,6 +83,7 @@ impl Comparison<'_> {
             api_responds: self.facts.api_responds,
             is_etcd_full: self.facts.is_etcd_full,
             workloads: workloads(self.spec, self.prior, self.keyring, self.facts)?,
+            holds: self.facts.holds.clone(),
             rotates_cas: self.keyring.is_rotating(),
             lagging_addons: &self.facts.addons.marked | &self.journal.outdated_addons,
             has_leftovers: self.facts.has_lost_nodes,
@@ -156,6 +157,7 @@ impl Comparison<'_> {
             .is_some_and(|config| !config.has_external_cloud_provider());
         let machine = planner::Machine {
             id: MachineId(facts.id.clone()),
+            kubernetes_name: facts.kubernetes.as_ref().map(|node| node.name.clone()),
             zone: facts.zone.clone(),
             machine_type: facts.machine_type.clone(),
             generation: generation_in(&facts.tags, GENERATION_TAG),

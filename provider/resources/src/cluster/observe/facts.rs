@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use planner::listed::{Answer, InventoryEntry};
-use planner::{Etcd, NodeName, PoolName};
+use planner::{Etcd, Holds, NodeName, PoolName};
 use serde::{Deserialize, Serialize};
 use talos::config::MachineConfig;
 use talos::version::TalosVersion;
@@ -29,6 +29,9 @@ pub(crate) struct Facts {
     pub(crate) is_etcd_full: bool,
     /// `None` if the Kubernetes API does not return them.
     pub(crate) workloads: Option<WorkloadFacts>,
+    /// `None` if the Kubernetes API does not return them.
+    #[serde(default)]
+    pub(crate) holds: Option<Holds>,
     #[serde(default)]
     pub(crate) addons: AddonFacts,
     pub(crate) has_ready_nodes: bool,
@@ -130,6 +133,14 @@ impl Facts {
     pub(crate) fn sees_less_than(&self, previous: &Self) -> bool {
         (previous.api_responds && !self.api_responds)
             || (previous.lost_members.is_some() && self.lost_members.is_none())
+    }
+
+    /// Names the objects that the Kubernetes API has not returned.
+    pub(crate) fn unread_objects(&self) -> &'static str {
+        match self.workloads {
+            None => "volumes and disruption budgets",
+            Some(_) => "holds",
+        }
     }
 
     pub(crate) fn machine(&self, id: &str) -> Option<&MachineFacts> {

@@ -9,6 +9,7 @@ mod assumed;
 pub(crate) mod compare;
 pub(crate) mod configs;
 pub(crate) mod facts;
+pub(crate) mod holds;
 pub(crate) mod journal;
 pub(crate) mod survey;
 pub(crate) mod workloads;

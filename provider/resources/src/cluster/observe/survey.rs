@@ -8,6 +8,7 @@ use clouds::tags::ADDRESS;
 use clouds::{
     Cloud, Group, Groups, Machine, MachineRole, MachineStatus, RegionState, TargetHealth,
 };
+use planner::Holds;
 use planner::listed::{Answer, Presence};
 use talos::client::Client;
 use talos::client::Clients;
@@ -18,6 +19,7 @@ use tokio::time::timeout;
 use super::addons::{AddonFacts, read_addons};
 use super::etcd::{Candidate, EtcdReport, Membership};
 use super::facts::{Facts, GroupFacts, KubernetesFacts, MachineFacts, TalosFacts};
+use super::holds::read_holds;
 use super::journal::SavedNodes;
 use super::talos_node::read_talos;
 use super::workloads::WorkloadFacts;
@@ -36,6 +38,13 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a machine must be unhealthy before it is replaced. With less patience, machines that
 /// only reboot or recover by themselves would be deleted.
 const UNHEALTHY_AFTER: Duration = Duration::from_mins(10);
+
+/// The nodes by name, and the other objects as far as the API returns them.
+type KubernetesObjects = (
+    BTreeMap<String, Node>,
+    Option<(Workloads, AddonFacts)>,
+    Option<Holds>,
+);
 
 /// What the cloud says, and whom to ask for the rest.
 pub(crate) struct Survey<'a> {
@@ -87,7 +96,7 @@ impl Survey<'_> {
             Box::pin(self.read_kubernetes()),
         );
         let api_responds = nodes.is_some();
-        let (nodes, objects) = nodes.unwrap_or_default();
+        let (nodes, objects, holds) = nodes.unwrap_or_default();
         let (workloads, addons) = objects.unzip();
         let by_address = kubernetes_nodes_by_address(&nodes);
 
@@ -148,6 +157,7 @@ impl Survey<'_> {
             is_etcd_full: reports.values().flatten().any(|report| report.is_full),
             workloads: workloads
                 .map(|it| WorkloadFacts::new(it, self.machines, self.groups, &by_address)),
+            holds,
             addons: addons.unwrap_or_default(),
             attempted_paths: BTreeSet::new(),
             zones: self
@@ -161,16 +171,18 @@ impl Survey<'_> {
         (facts, silent)
     }
 
-    async fn read_kubernetes(
-        &self,
-    ) -> Option<(BTreeMap<String, Node>, Option<(Workloads, AddonFacts)>)> {
+    async fn read_kubernetes(&self) -> Option<KubernetesObjects> {
         let client = self.kubernetes?;
         let nodes = timeout(TIMEOUT, client.nodes()).await.ok()?.ok()?;
-        let objects = tokio::try_join!(client.workloads(&nodes), read_addons(client));
+        let objects = async { tokio::try_join!(client.workloads(&nodes), read_addons(client)) };
+        let (objects, holds) = tokio::join!(objects, read_holds(client));
         if let Err(error) = &objects {
             tracing::warn!(%error, "cannot read the volumes, disruption budgets and add-ons");
         }
-        Some((nodes, objects.ok()))
+        if let Err(error) = &holds {
+            tracing::warn!(%error, "cannot read the holds");
+        }
+        Some((nodes, objects.ok(), holds.ok()))
     }
 
     fn is_started(&self, machine: &Machine) -> bool {

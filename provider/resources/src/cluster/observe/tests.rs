@@ -122,6 +122,7 @@ impl Update {
             api_responds: true,
             is_etcd_full: false,
             workloads: None,
+            holds: None,
             addons: AddonFacts::default(),
             has_ready_nodes: true,
             has_lost_nodes: false,

@@ -3,7 +3,7 @@
 use clouds::OwnershipId;
 use tf_provider::{Diagnostic, Diagnostics};
 
-use super::{inventory, listed, volumes};
+use super::{cluster_hold, inventory, listed, volumes};
 use crate::cluster::access::secret_store;
 use crate::cluster::model::{ClusterModel, parse_region_id};
 use crate::cluster::state::private::{ClusterPrivate, PlannedPrivate};
@@ -79,6 +79,13 @@ pub(super) async fn delete(
         .restore(cloud, &anchor.id)
         .await
         .map_err(failed)?;
+    Box::pin(cluster_hold::check(
+        cloud,
+        anchor,
+        (prior, private),
+        &machines,
+    ))
+    .await?;
     listed::wipe(
         cx,
         cloud,

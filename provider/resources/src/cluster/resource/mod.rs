@@ -3,6 +3,7 @@
 
 pub(super) mod adoption;
 mod cas;
+mod cluster_hold;
 mod copies;
 mod create;
 mod delete;
@@ -168,6 +169,7 @@ impl Resource for ClusterResource {
         delete::check_protection(prior)?;
         let id = prior.id.require("id")?;
         cx.label_warnings(id);
+        cluster_hold::check_plan(cx, private, prior)?;
         ownership::plan_destroy(cx, ResourceKind::Cluster, id)?;
         volumes::warn_before_destroy(cx, prior).await;
         Ok(PlannedPrivate {

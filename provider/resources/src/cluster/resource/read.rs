@@ -9,7 +9,7 @@ use super::group_drift::drift_of_groups;
 use super::inventory;
 use super::plan::credentials::expiring_credentials;
 use super::running_nodes::refresh_nodes;
-use super::{copies, drift, token_issuer, unchecked};
+use super::{cluster_hold, copies, drift, token_issuer, unchecked};
 use crate::cluster::access::groups::list_groups;
 use crate::cluster::access::hostname;
 use crate::cluster::access::keyring::Keyring;
@@ -84,6 +84,7 @@ pub(super) async fn read(
         facts: previous,
         machines: known,
         is_imported,
+        may_be_held,
         inventory_serial,
         baseline,
         ..
@@ -254,6 +255,7 @@ pub(super) async fn read(
         facts: facts.or(assumed),
         is_assumed: denial.is_some(),
         is_imported,
+        may_be_held: cluster_hold::may_be_held(anchor, &state, may_be_held),
         inventory_serial,
         machines: KnownMachines::of(&existing),
         expiring: expiring_credentials(&state),

@@ -31,7 +31,7 @@ pub(super) fn without_secrets(name: &str, error: &clouds::Error) -> (String, Str
          assumes that nothing has changed on the nodes since the last apply. Not checked:\n\
          - machine configs and write-only patches\n\
          - the versions and the health of Talos, etcd and Kubernetes\n\
-         - volumes and disruption budgets\n\
+         - volumes, disruption budgets and holds\n\
          - the published keys of service accounts\n\n\
          To check them, plan with the credentials that apply."
     );
@@ -70,12 +70,15 @@ pub(super) fn report_silence(
             &format!("Cannot list the etcd members of cluster `{name}`"),
             "The plan cannot see whether one is lost. Check them with `talosctl etcd status`.",
         )
-    } else if facts.workloads.is_none() {
+    } else if facts.workloads.is_none() || facts.holds.is_none() {
         report(
             cx,
-            &format!("Cannot read the volumes and disruption budgets of cluster `{name}`"),
+            &format!(
+                "Cannot read the {} of cluster `{name}`",
+                facts.unread_objects()
+            ),
             "The plan cannot see what its steps do to them. Check that \
-             `kubectl get pv,pdb,pods -A` works.",
+             `kubectl get pv,pdb,pods,configmaps -A` works.",
         )
     } else {
         Ok(())

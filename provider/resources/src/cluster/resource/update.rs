@@ -8,7 +8,8 @@ use tf_provider::{ApplyContext, Diagnostic, Diagnostics};
 
 use super::infrastructure::{cluster_spec, final_state, modified_by_another_run};
 use super::{
-    ClusterResource, copies, inventory, listed, moves, token_issuer, without_control_plane,
+    ClusterResource, cluster_hold, copies, inventory, listed, moves, token_issuer,
+    without_control_plane,
 };
 use crate::cloud_blocks::Setting;
 use crate::cluster::access::hostname;
@@ -41,9 +42,14 @@ pub(super) async fn update(
     PlannedPrivate {
         approval, erasures, ..
     }: PlannedPrivate,
-    prior: ClusterModel,
+    mut prior: ClusterModel,
     mut plan: ClusterModel,
 ) -> Result<(ClusterModel, ClusterPrivate), Diagnostics> {
+    // First, because the rest of the update can fail in many ways if the cluster is lost.
+    if prior.destroy_if_unreachable != plan.destroy_if_unreachable {
+        prior.destroy_if_unreachable = plan.destroy_if_unreachable.clone();
+        Apply::checkpoint(cx, &prior, &private);
+    }
     let gate = &cx.provider_data.gate;
     let cluster_id = prior.id.require("id")?;
     let changes_only_settings = approval.is_none() && plan.changes_only_settings_of(&prior);
@@ -146,6 +152,7 @@ pub(super) async fn update(
     // The state starts with the prior values. Each step records what it has changed.
     let mut unfinished = ClusterPrivate {
         is_imported: private.is_imported,
+        may_be_held: private.may_be_held,
         inventory_serial,
         // A plan that cannot read the secrets resumes from these.
         facts: private.facts.clone().filter(|_| prior.uses_secret_store()),
@@ -262,6 +269,9 @@ pub(super) async fn update(
     hostname::apply(cloud, &anchor, &plan.api_hostname)
         .await
         .map_err(failed)?;
+    cluster_hold::set_released(cloud, &anchor, false)
+        .await
+        .map_err(failed)?;
     // Someone may have removed the tag that marks the cluster as finished. Without it, another
     // state could adopt the cluster.
     if !anchor.finished {
@@ -291,6 +301,7 @@ pub(super) async fn update(
     Ok((
         state,
         ClusterPrivate {
+            may_be_held: recorder.current().1.may_be_held,
             inventory_serial,
             ..private
         },

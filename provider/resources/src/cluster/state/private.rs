@@ -37,6 +37,9 @@ pub(crate) struct ClusterPrivate {
     /// Whether no apply has taken the nodes to the configuration since the cluster was imported.
     #[serde(default)]
     pub(crate) is_imported: bool,
+    /// Whether the cluster had a hold when its holds were last read, or is meant to get one.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) may_be_held: bool,
     #[serde(default)]
     pub(crate) machines: KnownMachines,
     /// The serial number that the inventory of listed machines had when it was last seen.
@@ -91,6 +94,10 @@ impl ClusterPrivate {
     /// Returns what Terraform may store next to this state. Everything that leaves the provider
     /// passes through here.
     pub(crate) fn for_state(mut self, state: &ClusterModel) -> Self {
+        let observed = self.facts.as_ref().filter(|_| !self.is_assumed);
+        if let Some(holds) = observed.and_then(|facts| facts.holds.as_ref()) {
+            self.may_be_held = !holds.holders.is_empty();
+        }
         if state.uses_secret_store() {
             self.keyring = None;
             let machines = self.facts.iter_mut().flat_map(|facts| &mut facts.machines);

@@ -144,6 +144,8 @@ impl<'a> StateRecorder<'a> {
     /// Records an observation, if the next plan may be unable to read the nodes.
     pub(crate) fn set_facts(&self, facts: &Facts, observation: &Observation) {
         self.update(|model, private| {
+            let holds = facts.holds.as_ref();
+            private.may_be_held |= holds.is_some_and(|holds| !holds.holders.is_empty());
             let facts = model
                 .uses_secret_store()
                 .then(|| facts.for_checkpoint(observation, private.facts.as_ref()));

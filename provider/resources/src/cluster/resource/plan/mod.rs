@@ -188,6 +188,7 @@ pub(super) async fn update(
             .planned
             .add_state(prior.ownership_id.require("ownership_id")?);
         super::delete::check_protection(prior)?;
+        super::cluster_hold::check_plan(cx, private, prior)?;
         limit::check_limit(
             cx,
             plan,

@@ -72,6 +72,15 @@ pub(super) async fn plan_steps(
         }
         return Ok(None);
     };
+    // The user gives the cluster up, so its repair would only keep the apply from ending.
+    if plan.is_given_up() && !prior.is_given_up() && !facts.api_responds {
+        let mut unrepaired = plan.clone();
+        keep_nodes(prior, &mut unrepaired);
+        if unrepaired.changes_only_settings_of(prior) {
+            *plan = unrepaired;
+            return Ok(None);
+        }
+    }
     let facts = &Box::pin(facts.clone().with_withheld_configs(spec, keyring)).await?;
     let keyring = &keyring.clone().for_generation(spec.ca_generation)?;
     let names = facts
@@ -247,17 +256,7 @@ fn refuse(
     let is_unprotected = prior.deletion_protection.known() == Some(&true)
         && plan.deletion_protection.known() == Some(&false);
     if is_unprotected || (plan.metal != prior.metal && plan.changes_only_settings_of(prior)) {
-        let ClusterModel {
-            nodes,
-            drift,
-            kubeconfig,
-            talosconfig,
-            ..
-        } = prior.clone();
-        plan.nodes = nodes;
-        plan.drift = drift;
-        plan.kubeconfig = kubeconfig;
-        plan.talosconfig = talosconfig;
+        keep_nodes(prior, plan);
         return Ok(None);
     }
     set_unknown(private, plan);
@@ -271,6 +270,14 @@ fn refuse(
             .filter(|it| it.is_unhealthy)
             .map(|machine| MachineId(machine.id.clone())),
     )))
+}
+
+/// Plans no change of the attributes that steps and repairs would change.
+fn keep_nodes(prior: &ClusterModel, plan: &mut ClusterModel) {
+    plan.nodes = prior.nodes.clone();
+    plan.drift = prior.drift.clone();
+    plan.kubeconfig = prior.kubeconfig.clone();
+    plan.talosconfig = prior.talosconfig.clone();
 }
 
 fn held_back(spec: &Spec) -> Diagnostic {

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use planner::{NoRepair, NodeName, Observation, Plan, Warning};
+use planner::{NoRepair, NodeName, Objections, Observation, Plan, Warning};
 use tf_provider::{Diagnostic, PlanContext};
 
+use crate::cluster::execute::objections::held_nodes;
 use crate::cluster::execute::refusals::{
     FREE_SPACE, bullets, how_to_regain_quorum, how_to_unblock,
 };
@@ -112,7 +113,7 @@ fn explain(reason: NoRepair) -> &'static str {
     }
 }
 
-/// Names the volumes that the steps give up, the budgets that block them, and revoked CAs.
+/// Names the volumes that the steps give up, the budgets and holds that block them, and revoked CAs.
 pub(super) fn warn_about_workloads(
     cx: &PlanContext<ProviderData>,
     spec: &Spec,
@@ -149,6 +150,12 @@ pub(super) fn warn_about_workloads(
             format!("Disruption budgets block the changes to cluster `{cluster}`"),
             how_to_unblock(budgets),
         );
+    }
+    let holds: Objections = (plan.steps.iter().rev())
+        .flat_map(|planned| planned.awaited_holds.clone())
+        .collect();
+    if !holds.is_empty() {
+        cx.warn(held_nodes(&cluster.name, &holds, Diagnostic::warning));
     }
     if !reset.is_empty() {
         let detail = format!(
