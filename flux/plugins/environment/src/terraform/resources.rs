@@ -54,6 +54,18 @@ pub(super) fn region(environment: &Environment, region: &Region) -> Body {
         .values(&options)
 }
 
+/// The annotation makes an unreachable cluster count as held before any refresh has seen the hold.
+fn worker_pools(settings: &Settings, region: &Region) -> Json {
+    let mut pools = json!(region.worker_pools);
+    if let Some(pool) = pools
+        .get_mut("database")
+        .filter(|_| settings.has_database())
+    {
+        pool["annotations"]["inferadb.com/hold"] = json!("database");
+    }
+    pools
+}
+
 /// Returns the values of the keys that only pass through to a resource.
 fn passed_through(settings: &Settings, region: &Region, resource: &str) -> Json {
     let shared = attributes::arguments(attributes::shared(), &settings.attributes, resource);
@@ -140,7 +152,7 @@ pub(super) fn cluster(environment: &Environment, region: &Region) -> Body {
         .values(&versions)
         .expression("config_patches", "module.patches.all_nodes")
         .expression("control_plane", &control_plane.into_object())
-        .values(&json!({ "worker_pools": region.worker_pools }))
+        .values(&json!({ "worker_pools": worker_pools(settings, region) }))
         .gap()
         .append(cluster_options(environment, region))
         .gap()
@@ -193,6 +205,11 @@ fn cluster_options(environment: &Environment, region: &Region) -> Body {
             "var.force_destroy"
         };
         body = body.expression("delete_volumes", deletes_volumes);
+    }
+    if settings.has_database() {
+        // `destroy` sets the variable once it has checked that the region may go.
+        let is_given_up = environment.home().map_or("true", |_| "var.force_destroy");
+        body = body.expression("destroy_if_unreachable", is_given_up);
     }
     // CloudNativePG moves a primary, and with it this budget, once its node is cordoned.
     for (app, _) in settings.apps_in(region).filter(|(_, app)| app.postgres) {

@@ -2,6 +2,7 @@
 
 use inferadb_environment::cluster_file::ClusterFile;
 use inferadb_terminal::error::{Error, Result};
+use provider_requests::PREVIEW_DESTROY;
 
 use crate::clients::inventory::Cluster;
 use crate::clients::terraform::Terraform;
@@ -32,7 +33,9 @@ impl<'a> Deletion<'a> {
         let terraform = deployment.region_root(cluster)?;
         terraform.init(true).await?;
         terraform.recover(deployment.adoption(), step).await?;
-        let plan = match terraform.plan(&["-destroy".to_owned()]).await {
+        // The database holds its cluster until the user has confirmed this list.
+        let preview = (deployment.region_root(cluster)?).with_variable(PREVIEW_DESTROY, "true");
+        let plan = match preview.plan(&["-destroy".to_owned()]).await {
             Err(_) if terraform.is_protected().await == Ok(true) => return Err(protected(cluster)),
             plan => plan?,
         };
