@@ -9,6 +9,11 @@ format-1/inferadb-on-aws:
   # The old value lets a destroy delete the volumes of apps.
   - terraform/environments/production/nyc1 changes the argument cluster.delete_volumes
   - terraform/environments/production/sfo1 changes the argument cluster.delete_volumes
+  # The pool `database` says that it gets a holder, and `destroy` may give up a lost region.
+  - terraform/environments/production/nyc1 changes the argument cluster.destroy_if_unreachable
+  - terraform/environments/production/nyc1 changes the argument cluster.worker_pools
+  - terraform/environments/production/sfo1 changes the argument cluster.destroy_if_unreachable
+  - terraform/environments/production/sfo1 changes the argument cluster.worker_pools
   # The input has another name, and the same value.
   - terraform/environments/production/nyc1 changes the argument routers.auth_key_secret
   - terraform/environments/production/nyc1 changes the argument routers.oauth_secret
@@ -32,3 +37,17 @@ format-1/trial-on-gcp:
   - terraform/environments/trial/fra1 changes the argument cluster.delete_volumes
   - trial-fra1/cluster-settings changes the variable FOUNDATIONDB
   - trial-fra1/cluster-settings changes the variable INFERADB
+
+format-2/inferadb-on-aws:
+  # As above.
+  - terraform/environments/production/nyc1 changes the argument cluster.destroy_if_unreachable
+  - terraform/environments/production/nyc1 changes the argument cluster.worker_pools
+  - terraform/environments/production/sfo1 changes the argument cluster.destroy_if_unreachable
+  - terraform/environments/production/sfo1 changes the argument cluster.worker_pools
+
+format-3/inferadb-on-aws:
+  # As above.
+  - terraform/environments/production/nyc1 changes the argument cluster.destroy_if_unreachable
+  - terraform/environments/production/nyc1 changes the argument cluster.worker_pools
+  - terraform/environments/production/sfo1 changes the argument cluster.destroy_if_unreachable
+  - terraform/environments/production/sfo1 changes the argument cluster.worker_pools
