@@ -121,6 +121,7 @@ resource "inferadb_cluster" "this" {
   credentials_in_state         = var.credentials_in_state
   delete_volumes               = var.delete_volumes
   deletion_protection          = var.deletion_protection
+  destroy_if_unreachable       = var.destroy_if_unreachable
   disk_encryption              = var.disk_encryption
   drain_timeout                = var.drain_timeout
   extensions                   = var.extensions

@@ -374,6 +374,12 @@ variable "deletion_protection" {
   default     = null
 }
 
+variable "destroy_if_unreachable" {
+  description = "Whether to destroy or replace the cluster although its holds cannot be read, because it is lost. Apply this setting first, which works without the cluster. A hold that can be read still counts. Defaults to `false`."
+  type        = bool
+  default     = null
+}
+
 variable "disk_encryption" {
   description = "Whether Talos encrypts the volumes `STATE` and `EPHEMERAL` of all nodes, with a key from the UUID of each instance. Use it on DigitalOcean, which does not encrypt the disks of Droplets. You cannot change it on an existing cluster. Not supported on Docker. Defaults to `false`."
   type        = bool

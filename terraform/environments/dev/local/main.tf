@@ -73,6 +73,8 @@ module "cluster" {
   }
   worker_pools = { general = { count = 1, machine_type = "medium" } }
 
+  destroy_if_unreachable = true
+
   deletion_protection = false
 }
 

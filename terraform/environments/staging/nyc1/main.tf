@@ -110,6 +110,7 @@ module "cluster" {
       machine_type = "r7g.large"
       disk_size    = 100
       taints       = ["dedicated=database:NoSchedule"]
+      annotations  = { "inferadb.com/hold" = "database" }
     }
     general = { count = 2, machine_type = "t3a.xlarge" }
     stateless = {
@@ -120,10 +121,11 @@ module "cluster" {
     }
   }
 
-  secrets_in_state  = false
-  cloud_integration = true
-  oidc_issuer_url   = module.services.oidc_issuer_url
-  delete_volumes    = var.force_destroy
+  secrets_in_state       = false
+  cloud_integration      = true
+  oidc_issuer_url        = module.services.oidc_issuer_url
+  delete_volumes         = var.force_destroy
+  destroy_if_unreachable = var.force_destroy
   aws = {
     permissions_boundary = "arn:aws:iam::123456789012:policy/inferadb-staging-boundary"
   }

@@ -80,10 +80,11 @@ module "cluster" {
   }
   worker_pools = { general = { count = 1, machine_type = "t3.xlarge" } }
 
-  secrets_in_state  = false
-  cloud_integration = true
-  oidc_issuer_url   = module.services.oidc_issuer_url
-  delete_volumes    = var.force_destroy
+  secrets_in_state       = false
+  cloud_integration      = true
+  oidc_issuer_url        = module.services.oidc_issuer_url
+  delete_volumes         = var.force_destroy
+  destroy_if_unreachable = var.force_destroy
   aws = {
     permissions_boundary = "arn:aws:iam::123456789012:policy/inferadb-trial-boundary"
   }
