@@ -163,6 +163,7 @@ fn essential_objects_are_never_pruned() {
             ("Kustomization", "sources"),
         ]);
         if is_full_size(cluster) {
+            expected.insert(("ConfigMap", "fdb-holder"));
             expected.insert(("Deployment", "fdb-backup-agent"));
         }
         assert_eq!(protected, expected, "{cluster}");

@@ -3,8 +3,10 @@ kind: FoundationDBCluster
 metadata:
   name: inferadb-fdb
   namespace: inferadb
+  labels:
+    inferadb.com/sized-by: fdb-holder
 spec:
-  processCounts: # one of each class on every node
+  processCounts: # one of each class on every node. Flux only sets them at the creation, and holder.yaml from then on
     storage: ${FDB_NODES}
     log: ${FDB_NODES}
     stateless: ${FDB_NODES}

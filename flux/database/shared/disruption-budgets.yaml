@@ -1,9 +1,12 @@
 # One node at a time. `maxUnavailable` and percentages need an owner with a scale subresource, which FoundationDBCluster is not.
+# Flux only sets the numbers at the creation, and holder.yaml from then on.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: fdb-storage
   namespace: inferadb
+  labels:
+    inferadb.com/sized-by: fdb-holder
 spec:
   minAvailable: ${FDB_NODES} # of the storage servers and drain-guard.yaml
   unhealthyPodEvictionPolicy: AlwaysAllow
@@ -16,6 +19,8 @@ kind: PodDisruptionBudget
 metadata:
   name: fdb-log
   namespace: inferadb
+  labels:
+    inferadb.com/sized-by: fdb-holder
 spec:
   minAvailable: ${FDB_NODES} # of the log processes and their guard
   unhealthyPodEvictionPolicy: AlwaysAllow
@@ -28,6 +33,8 @@ kind: PodDisruptionBudget
 metadata:
   name: fdb-stateless
   namespace: inferadb
+  labels:
+    inferadb.com/sized-by: fdb-holder
 spec:
   minAvailable: ${FDB_NODES_AVAILABLE}
   unhealthyPodEvictionPolicy: AlwaysAllow

@@ -12,6 +12,7 @@ resources:
   - disruption-budgets.yaml
   - drain-guard.yaml
   - epoch-exchange.yaml
+  - holder.yaml
   - region-gate-access.yaml
   - region-gate-alerts.yaml
   - restore-test.yaml

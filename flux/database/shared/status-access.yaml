@@ -6,7 +6,7 @@ metadata:
 spec:
   podSelector:
     matchExpressions:
-      - { key: app.kubernetes.io/name, operator: In, values: [fdb-drain-guard, fdb-log-drain-guard, region-gate] }
+      - { key: app.kubernetes.io/name, operator: In, values: [fdb-drain-guard, fdb-holder, fdb-log-drain-guard, region-gate] }
   policyTypes: [Egress]
   egress:
     - to:
@@ -31,7 +31,7 @@ spec:
     - from:
         - podSelector:
             matchExpressions:
-              - { key: app.kubernetes.io/name, operator: In, values: [fdb-drain-guard, fdb-log-drain-guard, region-gate] }
+              - { key: app.kubernetes.io/name, operator: In, values: [fdb-drain-guard, fdb-holder, fdb-log-drain-guard, region-gate] }
       ports:
         - port: 8080
           protocol: TCP

@@ -2,6 +2,7 @@ package live
 
 import (
 	"cmp"
+	"crypto/rand"
 	"fmt"
 	"io"
 	"net/http"
@@ -38,8 +39,41 @@ func (p *pool) grow() {
 	p.nodes = append(p.nodes, node)
 }
 
+// announce tells the holder the size of the pool and the nodes that leave, as libraries/holds defines it. It returns the new ID.
+func (p *pool) announce(size int, leaving object) (string, error) {
+	id := rand.Text()
+	announcement := encode(object{"format": 1, "id": id, "pools": object{"database": object{"size": size, "leaving": leaving}}})
+	data := object{"data": object{"announcement.json": string(announcement)}}
+	return id, p.c.apply("provider", newObject("v1", "ConfigMap", "kube-system", "inferadb-pools", data))
+}
+
+// awaitRelease announces that a node leaves, and waits until the holder has released it.
+func (p *pool) awaitRelease(name string) error {
+	id, err := p.announce(len(p.nodes)-1, object{name: object{"kind": "node", "name": name, "kubernetes_name": name}})
+	if err != nil {
+		return err
+	}
+	var hold object
+	for deadline := time.Now().Add(*patience); time.Now().Before(deadline); time.Sleep(time.Second) {
+		hold = parse(p.c.get("ConfigMap", "kube-system", "fdb-holder").text("data", "hold.json"))[0]
+		if hold.text("answer", "announcement") != id {
+			continue
+		}
+		if slices.Contains(hold.texts("answer", "released"), name) {
+			return nil
+		}
+		if hold.get("answer", "refused") == true {
+			break
+		}
+	}
+	return fmt.Errorf("%s is held: %v", name, hold)
+}
+
 func (p *pool) shrink() error {
 	node := p.nodes[len(p.nodes)-1]
+	if err := p.awaitRelease(node.name); err != nil {
+		return err
+	}
 	if _, err := p.c.run("kubectl", "drain", node.name, "--delete-emptydir-data", "--ignore-daemonsets", "--timeout=2m"); err != nil {
 		return err
 	}
@@ -61,6 +95,7 @@ func (p *pool) playTerraform(root string) {
 			_, _ = w.Write(encode(p.plan(count)))
 		case count > len(p.nodes):
 			p.grow()
+			must(p.announce(count, object{}))
 		case count < len(p.nodes):
 			if err := p.shrink(); err != nil {
 				http.Error(w, err.Error(), http.StatusInternalServerError)

@@ -133,17 +133,20 @@ impl Staging {
     }
 
     async fn grow_the_database(&self) {
-        let processes = "get foundationdbcluster -n inferadb -o jsonpath={..processCounts.storage}";
+        let nodes = "get configmap cluster-settings -n flux-system -o jsonpath={.data.FDB_NODES}";
         self.merge("--set regions.nyc1.worker_pools.database.count=4")
             .await;
         self.kill(Kill::AtCall("POST /v2/droplets")).await;
-        assert_eq!(self.nyc1.kubectl(processes).await, "3");
+        assert_eq!(self.nyc1.kubectl(nodes).await, "3");
         self.add_node().await;
         self.unlock().await;
         self.kill(Kill::AtOutput("Pushed \"Apply the changes"))
             .await;
         self.apply("").await.succeeds();
-        assert_eq!(self.nyc1.kubectl(processes).await, "4");
+        assert_eq!(self.nyc1.kubectl(nodes).await, "4");
+        // Only the holder adds processes, and its pod runs nothing here.
+        let processes = "get foundationdbcluster -n inferadb -o jsonpath={..processCounts.storage}";
+        assert_eq!(self.nyc1.kubectl(processes).await, "3");
         let droplets = self.laptop.names_of("droplet");
         assert_eq!(
             droplets.iter().filter(|it| it.contains("database")).count(),

@@ -5,6 +5,7 @@
 
 mod answers;
 mod encoding;
+pub mod hold;
 mod keys;
 mod programs;
 mod request;

@@ -19,7 +19,7 @@ use crate::database::HasChanged;
 use crate::fencing::epochs::Epochs;
 use crate::replication::folder::Folder;
 use crate::replication::supervisor::Direction;
-use crate::{backup, fencing, http, replication, requests, status};
+use crate::{backup, fencing, holder, http, replication, requests, status};
 
 /// Runs beside FoundationDB, in its image.
 #[derive(Parser)]
@@ -52,6 +52,11 @@ pub(crate) enum Command {
     /// Succeed if a recent status says that a database node may go down.
     DrainGuard {
         /// The page `/drain` of `status`.
+        url: String,
+    },
+    /// Resize the database with its pool, and hold the nodes and the region that it still needs.
+    Hold {
+        /// The page `/report` of `status`.
         url: String,
     },
     /// Find and compare the databases of a standby and of the active region.
@@ -154,6 +159,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Result<u8> {
         }
         Command::Gate { memory, listen } => fencing::gate::run(context, listen, memory).await,
         Command::DrainGuard { url } => status::drain_guard::check(&url).await,
+        Command::Hold { url } => holder::run(context, &url).await,
         Command::Link { folder } => replication::run(context, &Folder(folder)).await,
         Command::Replicate {
             direction,

@@ -2,8 +2,9 @@
 //!
 //! `cli` lists its commands. `fencing` keeps two regions from accepting writes, with the decisions
 //! of [`inferadb_recovery::pods`]. `replication` runs the DR agents, `backup` the backups, and
-//! `status` reports on the database. `requests` answers the plugin. They reach everything outside
-//! through a `Context`, so their tests need no client library.
+//! `status` reports on the database. `holder` resizes it with its pool of nodes, and `requests`
+//! answers the plugin. They reach the database through a `Context`, so their tests need no client
+//! library.
 
 #![forbid(unsafe_code)]
 
@@ -13,6 +14,7 @@ mod cli;
 mod context;
 mod database;
 mod fencing;
+mod holder;
 mod http;
 mod replication;
 mod requests;

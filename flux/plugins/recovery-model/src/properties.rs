@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use inferadb_recovery::pods::Tie;
 use inferadb_recovery::{Limit, Loss, Name, Stake};
 
 use crate::bug::Bug;
@@ -230,6 +231,15 @@ impl World {
         )
     }
 
+    /// Checks that plain Terraform cannot delete a site into which a replication runs.
+    fn check_standbys_are_held(&self) -> Checked {
+        let mut standbys = (self.sites.iter()).filter(|site| site.keys.replication.is_running());
+        Rule::EndsReplication.require(
+            standbys.all(|site| Tie::of(&site.pod_keys(), false).is_some()),
+            "a standby does not hold its region",
+        )
+    }
+
     fn written_histories(&self) -> Checked<Vec<usize>> {
         let history = |site: usize| Some(self.sites[site].content?.history);
         let histories: Option<_> = self.writers().into_iter().map(history).collect();
@@ -240,6 +250,7 @@ impl World {
     pub(crate) fn check_writers(&self, bug: Bug) -> Checked {
         let rule = Rule::OneWriter;
         self.check_stamps_differ()?;
+        self.check_standbys_are_held()?;
         let before = self.written_histories()?;
         for history in before.iter().map(|id| self.histories[*id]) {
             rule.require(

@@ -1,11 +1,15 @@
-//! Whether data fits on the volumes of the storage servers.
+//! Whether a database fits on its nodes, and its data on the volumes of the storage servers.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
 
 /// The alert `FoundationDBDiskFilling` pages above this share. FoundationDB itself refuses an
 /// exclusion above 90%, but only after its operator has marked the processes for good.
-pub const MAX_PERCENT_AFTER_SHRINK: u64 = 80;
+pub(crate) const MAX_PERCENT_AFTER_SHRINK: u64 = 80;
 
 /// The volume of a storage server, in bytes.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Deserialize, Serialize)]
 pub struct Volume {
     /// Its size.
     pub total: u64,
@@ -13,9 +17,46 @@ pub struct Volume {
     pub available: u64,
 }
 
+/// A number of nodes on which a redundancy mode does not work.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct TooFewNodes {
+    mode: String,
+    needed: &'static str,
+}
+
+impl fmt::Display for TooFewNodes {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { mode, needed } = self;
+        write!(
+            f,
+            "the pool `database` does not fit `{mode}`. Set its `count` to {needed}."
+        )
+    }
+}
+
+/// Checks that each coordinator of a redundancy mode can have its own node.
+///
+/// # Errors
+///
+/// If the mode does not work on this number of nodes, or is unknown.
+pub fn check_nodes(mode: &str, nodes: usize) -> Result<(), TooFewNodes> {
+    let (fits, needed) = match mode {
+        "single" => (nodes >= 1, "at least 1"),
+        "double" => (nodes >= 3, "at least 3"),
+        "triple" => (nodes >= 5, "at least 5"),
+        "three_data_hall" => (
+            nodes >= 9 && nodes.is_multiple_of(3),
+            "a multiple of 3, at least 9",
+        ),
+        _ => (false, "its previous value"),
+    };
+    let mode = mode.to_owned();
+    fits.then_some(()).ok_or(TooFewNodes { mode, needed })
+}
+
 /// Why a database cannot shrink.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum NoRoom {
+pub(crate) enum NoRoom {
     /// Fewer servers report a volume than must remain.
     Unknown,
     /// The data needs this share of the remaining volumes.
@@ -27,13 +68,8 @@ pub enum NoRoom {
 
 /// Decides whether the data of `before` storage servers fits on `after` of them.
 ///
-/// Nothing takes back the operator's mark on a leaving process, so a shrink that cannot fit leaves
-/// a cluster that never reconciles. The largest volumes count as leaving.
-///
-/// # Errors
-///
-/// If the data does not fit, or if that is not known.
-pub fn check_shrink(volumes: &[Volume], before: usize, after: usize) -> Result<(), NoRoom> {
+/// The largest volumes count as leaving.
+pub(crate) fn check_shrink(volumes: &[Volume], before: usize, after: usize) -> Result<(), NoRoom> {
     let used = |volume: &Volume| u128::from(volume.total.saturating_sub(volume.available));
     let data: u128 = volumes.iter().map(used).sum();
     let mut sizes: Vec<u128> = volumes.iter().map(|volume| volume.total.into()).collect();

@@ -19,7 +19,7 @@ mod rules;
 mod run;
 mod stamp;
 
-pub use capacity::{MAX_PERCENT_AFTER_SHRINK, NoRoom, Volume, capacity, check_shrink};
+pub use capacity::{TooFewNodes, Volume, capacity, check_nodes};
 pub use database::{Database, Lease, Operation, Replication, RestoreState, Stage, Version};
 pub use loss::{Doubt, Limit, Loss};
 pub use observation::{Link, Observation, Observed, Region, Role};

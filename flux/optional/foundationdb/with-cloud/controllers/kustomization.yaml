@@ -2,6 +2,7 @@
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:
+  - fdb-holder.yaml
   - fdb-layout.yaml
   - fdb-pods.yaml
   - fdb-volume-size.yaml

@@ -9,9 +9,13 @@ use reqwest::{Client, ClientBuilder, RequestBuilder, redirect};
 const MAX_ANSWER_BYTES: usize = 64 << 10;
 const PROBE_TIMEOUT: Duration = Duration::from_secs(4);
 
-pub(crate) fn builder() -> ClientBuilder {
+pub(crate) fn install_cryptography() {
     // It only fails if a provider is installed already.
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
+}
+
+pub(crate) fn builder() -> ClientBuilder {
+    install_cryptography();
     Client::builder()
         .no_proxy()
         .redirect(redirect::Policy::none())

@@ -4,7 +4,7 @@ mod client;
 mod metrics;
 mod server;
 
-pub(crate) use client::{builder, cluster_client, fetch, internet_client};
+pub(crate) use client::{builder, cluster_client, fetch, install_cryptography, internet_client};
 pub(crate) use metrics::{Metric, exposition};
 #[cfg(test)]
 pub(crate) use server::Server;

@@ -295,7 +295,7 @@ fn add_copies(metrics: &mut Metrics, layers: &Json) {
 }
 
 /// Returns the items of an array, or the values of an object.
-fn members(json: &Json) -> impl Iterator<Item = &Json> {
+pub(super) fn members(json: &Json) -> impl Iterator<Item = &Json> {
     let values = json.as_object().into_iter().flat_map(|it| it.values());
     json.as_array().into_iter().flatten().chain(values)
 }

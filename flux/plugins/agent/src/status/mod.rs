@@ -6,6 +6,7 @@
 //! | `/cluster-file` | the cluster file, for standbys |
 //! | `/drain` | whether a database node may go down, for the drain guard |
 //! | `/drain/log` | whether a log process, which can be a coordinator, may stop |
+//! | `/report` | the free space and the ties to other regions, for the holder |
 //! | `/metrics` | the status of the database. The operator has none of backups and replication |
 //! | `/live` | nothing. It fails once the client library has hung for two minutes |
 //!
@@ -13,6 +14,7 @@
 
 pub(crate) mod drain_guard;
 pub(crate) mod metrics;
+pub(crate) mod report;
 
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -31,6 +33,7 @@ use crate::fencing::heartbeat::{Health, Heartbeat};
 use crate::http::{exposition, serve};
 use drain_guard::{DrainGuard, Evictable};
 use metrics::Sample;
+use report::Report;
 
 const PAUSE: Duration = Duration::from_secs(1);
 const SAMPLE_INTERVAL: Duration = Duration::from_secs(30);
@@ -69,6 +72,8 @@ pub(crate) struct Pages {
     pub(crate) health: Health,
     pub(crate) drain_guard: DrainGuard,
     metrics: Arc<Mutex<Option<String>>>,
+    /// With the uptime at which its sample began.
+    report: Arc<Mutex<Option<(Duration, Report)>>>,
 }
 
 impl Pages {
@@ -79,6 +84,7 @@ impl Pages {
             health: Health::default(),
             drain_guard: DrainGuard::default(),
             metrics: Arc::default(),
+            report: Arc::default(),
         }
     }
 
@@ -89,6 +95,11 @@ impl Pages {
             "/cluster-file" => std::fs::read_to_string(&self.cluster_file).ok(),
             "/drain" => Some(self.drain_guard.page(now, Evictable::Node).to_owned()),
             "/drain/log" => Some(self.drain_guard.page(now, Evictable::Log).to_owned()),
+            "/report" => {
+                let (time, report) = self.report.lock().ok()?.clone()?;
+                let is_recent = now.saturating_sub(time) <= report::MAX_AGE;
+                is_recent.then(|| serde_json::to_string(&report).ok())?
+            }
             "/metrics" => self.metrics.lock().ok()?.clone(),
             "/live" => (!self.health.hangs(now)).then(String::new),
             _ => None,
@@ -96,7 +107,7 @@ impl Pages {
     }
 
     pub(crate) async fn sample(&self, database: Database<'_>) -> Result<()> {
-        let processes = self.drain_guard.processes();
+        let (began, processes) = (self.host.uptime(), self.drain_guard.processes());
         let (status, values, storage_servers) = tokio::join!(
             read_status(database),
             database.values(),
@@ -113,6 +124,8 @@ impl Pages {
         };
         self.drain_guard
             .record_status(processes, sample.evictable());
+        *self.report.lock().unwrap_or_else(PoisonError::into_inner) =
+            Report::of(&sample).map(|report| (began, report));
         let metrics = sample.metrics();
         let page = exposition(&metrics)?;
         *self.metrics.lock().unwrap_or_else(PoisonError::into_inner) = Some(page);

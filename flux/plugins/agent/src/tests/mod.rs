@@ -7,6 +7,7 @@ mod buckets;
 mod comparisons;
 mod fencing;
 mod gate;
+mod holder;
 mod played;
 mod replication;
 mod s3;

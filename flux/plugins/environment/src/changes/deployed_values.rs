@@ -44,19 +44,6 @@ pub struct Overlap {
     /// Hosts that will replace others, by app. They get their listeners and certificates first.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub hosts: BTreeMap<String, BTreeSet<String>>,
-    /// What the database already shrinks to, while its nodes and disruption budgets stay.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub smaller_database: Option<SmallerDatabase>,
-}
-
-/// The database's processes after its pool has shrunk.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
-#[serde(deny_unknown_fields)]
-pub struct SmallerDatabase {
-    /// The number of nodes that stay.
-    pub nodes: u64,
-    /// The IDs of the process groups on the other nodes.
-    pub leaving: BTreeSet<String>,
 }
 
 /// What `apply` knows at a step, and a plan does not.
@@ -64,8 +51,6 @@ pub struct SmallerDatabase {
 pub struct Observed {
     /// The time since 1970.
     pub now: Duration,
-    /// The IDs of the process groups on the nodes that the database loses.
-    pub leaving: BTreeSet<String>,
 }
 
 /// A part of a region's change. Each has at most one commit, and most changes only need `Apply`.
@@ -83,15 +68,6 @@ impl Overlap {
     /// Returns whether no change is under way.
     pub fn is_empty(&self) -> bool {
         *self == Self::default()
-    }
-
-    /// Returns it without what only `apply` can observe.
-    fn planned(&self) -> Self {
-        let mut planned = self.clone();
-        if let Some(database) = &mut planned.smaller_database {
-            database.leaving.clear();
-        }
-        planned
     }
 
     fn by_key(&mut self) -> [(&'static str, &mut BTreeSet<String>); 3] {
@@ -114,7 +90,11 @@ impl DeployedValues {
     }
 
     pub(crate) fn from_file(mut values: Map<String, Json>) -> Result<Self, String> {
-        let overlap = values.shift_remove("overlap").unwrap_or(json!({}));
+        let mut overlap = values.shift_remove("overlap").unwrap_or(json!({}));
+        // An interrupted shrink of an earlier release has stored this. The operator keeps its marks.
+        if let Some(entries) = overlap.as_object_mut() {
+            entries.shift_remove("smaller_database");
+        }
         let mut overlap = Overlap::deserialize(overlap).map_err(|error| error.to_string())?;
         // They become part of manifests.
         for (key, others) in overlap.by_key() {
@@ -124,11 +104,6 @@ impl DeployedValues {
         }
         for (app, hosts) in &overlap.hosts {
             check_value(&["apps", app, "hosts"], &json!(hosts))?;
-        }
-        let mut leaving = overlap.smaller_database.iter().flat_map(|it| &it.leaving);
-        let is_id = |id: &str| id.chars().all(|it| it.is_ascii_alphanumeric() || it == '-');
-        if let Some(other) = leaving.find(|id| !is_id(id)) {
-            return Err(format!("`{other}` is not the ID of a process group"));
         }
         let kept_since = values.shift_remove(BACKUPS_KEPT_SINCE).unwrap_or_default();
         let backups_kept_since = Option::deserialize(kept_since)
@@ -211,8 +186,7 @@ impl DeployedValues {
         let changes = self.changes(&next.values, region).into_iter();
         let mut keys: Vec<String> = changes.filter(is_outdated).map(|it| it.key()).collect();
         let stages = [self, &prepared, &prepared.applied(desired, region)];
-        let overlaps = stages.map(|it| it.overlap.planned());
-        if !next.overlap.is_empty() && !overlaps.contains(&next.overlap.planned()) {
+        if !next.overlap.is_empty() && stages.iter().all(|stage| stage.overlap != next.overlap) {
             keys.push("overlap".to_owned());
         }
         keys
@@ -220,9 +194,6 @@ impl DeployedValues {
 
     /// Adds what `apply` has observed at the step that led from `earlier` to these values.
     pub(crate) fn note(&mut self, observed: &Observed, earlier: &Self) {
-        if let Some(database) = &mut self.overlap.smaller_database {
-            database.leaving.extend(observed.leaving.iter().cloned());
-        }
         let days = |it: &Self| it.values["backup"]["restorable_days"].as_u64();
         if let Some(old) = days(earlier).filter(|old| Some(*old) < days(self)) {
             let start = observed.now.saturating_sub(kept_period(old)).as_secs();
@@ -243,13 +214,6 @@ impl DeployedValues {
                 next.overlap.hosts.extend(self.replacing_hosts(&change));
             } else if change.has_order(Order::Components) {
                 next.stop_using_buckets(desired);
-            } else if let Some(nodes) = change.after.as_u64().filter(|_| change.shrinks_database())
-            {
-                let database = next.overlap.smaller_database.get_or_insert_default();
-                if nodes > database.nodes {
-                    database.leaving.clear();
-                }
-                database.nodes = nodes;
             } else if change.has_order(Order::Snapshots) && change.after.is_null() {
                 let path: Vec<&str> = change.path.iter().map(String::as_str).collect();
                 yaml_edit::set_in(&mut next.values, &path, &change.after);
@@ -301,7 +265,6 @@ impl DeployedValues {
             next.values = desired.clone();
         }
         next.overlap.hosts.clear();
-        next.overlap.smaller_database = None;
         for (key, others) in next.overlap.by_key() {
             others.extend(text_of(&self.values, key));
             others.retain(|other| Some(other) != text_of(desired, key).as_ref());

@@ -11,7 +11,7 @@ mod refusals;
 mod region_change;
 mod steps;
 
-pub use deployed_values::{Observed, Overlap, SmallerDatabase, Stage};
+pub use deployed_values::{Observed, Overlap, Stage};
 pub use keys::KeyChange;
 pub use steps::Step;
 

@@ -179,7 +179,7 @@ mod tests {
                 "ApplyAccount StoreSecrets Apply(b) Apply(a)",
             ),
             (count, json!(9), "ApplyAccount Apply(b) Apply(a)"),
-            (count, json!(3), "ApplyAccount Apply(b) Prepare(a) Apply(a)"),
+            (count, json!(3), "ApplyAccount Apply(b) Apply(a)"),
             (
                 "regions.a.worker_pools.general.count",
                 json!(1),

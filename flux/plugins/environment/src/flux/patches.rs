@@ -5,10 +5,9 @@ use serde_json::{Value as Json, json};
 
 use super::kustomization::Patches;
 use super::public_names;
-use crate::changes::SmallerDatabase;
 use crate::environment::{Environment, file_of};
 use crate::error::{EnvironmentError, Result};
-use crate::names::{DATABASE_LAYER, GATEWAY_NAMESPACE};
+use crate::names::GATEWAY_NAMESPACE;
 use crate::settings::{Component, Profile, Region, listener_of, secret_of};
 use crate::user_patches;
 
@@ -37,11 +36,6 @@ pub(super) fn generated(environment: &Environment, region: &Region, layer: &str)
         }
     }
     let overlap = environment.overlap(&region.name);
-    if layer == DATABASE_LAYER {
-        let comment = "Fewer processes, until Terraform has removed their nodes";
-        let patch = overlap.smaller_database.as_ref().map(shrink);
-        patches.push(Patches::new(comment, patch));
-    }
     let names = public_names::patches(&overlap.dns_record);
     let names = names.into_iter().filter(|(own, _)| *own == layer);
     let comment = "Further names, while `dns_record` changes";
@@ -57,16 +51,6 @@ pub(super) fn of_user(environment: &Environment, layer: &str) -> Result<Option<P
     }
     let deployed = environment.values[user_patches::KEY][layer].as_array();
     Ok(deployed.map(|items| Patches::new(file, items.clone())))
-}
-
-/// Both fields change at once. With only one, the operator would choose or replace the processes.
-fn shrink(SmallerDatabase { nodes, leaving }: &SmallerDatabase) -> Json {
-    let counts = json!({"storage": nodes, "log": nodes, "stateless": nodes});
-    let operations = json!([
-        {"op": "replace", "path": "/spec/processCounts", "value": counts},
-        {"op": "add", "path": "/spec/processGroupsToRemove", "value": leaving},
-    ]);
-    json!({"target": {"kind": "FoundationDBCluster"}, "patch": yaml::emit(&operations)})
 }
 
 /// Fails for a file of patches that neither one of these layers nor a Terraform root reads.

@@ -7,8 +7,8 @@ use serde_json::Value as Json;
 
 use super::{apps, components};
 use crate::settings::{
-    Checked, CiTool, Component, Failover, Home, Problem, Profile, Redundancy, Region, Settings,
-    WorkerPool, check_region_name, require, schema_at, unmet_scope,
+    Checked, CiTool, Component, Failover, Home, Problem, Profile, Region, Settings, WorkerPool,
+    check_region_name, require, schema_at, unmet_scope,
 };
 
 /// With a longer name, that of a state bucket could exceed 63 characters.
@@ -378,24 +378,9 @@ fn check_pools(settings: &Settings, region: &Region) -> Checked {
             "FoundationDB has no nodes. Add the pool `database`.",
         )?;
     }
-    // Each coordinator needs its own node.
-    let nodes = region.database_nodes();
-    let mode = settings.redundancy(region);
-    let (fits, needed) = match mode {
-        Redundancy::Single => (nodes >= 1, "at least 1"),
-        Redundancy::Double => (nodes >= 3, "at least 3"),
-        Redundancy::Triple => (nodes >= 5, "at least 5"),
-        Redundancy::ThreeDataHall => (
-            nodes >= 9 && nodes.is_multiple_of(3),
-            "a multiple of 3, at least 9",
-        ),
-    };
-    let mode = mode.as_str();
-    require(
-        fits,
-        &path,
-        format!("the pool `database` does not fit `{mode}`. Set its `count` to {needed}."),
-    )
+    let mode = settings.redundancy(region).as_str();
+    inferadb_recovery::check_nodes(mode, region.database_nodes() as usize)
+        .map_err(|problem| Problem::new(&path, problem.to_string()))
 }
 
 fn check_roles(settings: &Settings) -> Checked {

@@ -9,6 +9,7 @@ mod bucket;
 mod client;
 pub(crate) mod containers;
 mod guard;
+pub(crate) mod hold;
 mod link;
 #[cfg(test)]
 mod recordings;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use inferadb_recovery::{Volume, capacity};
+use inferadb_recovery::capacity;
 use serde::Deserialize;
 
 /// The object `cluster` of `status json`. FoundationDB leaves out what it cannot find out in time.
@@ -27,7 +27,6 @@ struct Process {
 struct Role {
     role: String,
     kvstore_total_bytes: Option<u64>,
-    kvstore_available_bytes: Option<u64>,
 }
 
 #[derive(Deserialize)]
@@ -51,17 +50,6 @@ impl Storage {
         };
         let sizes = self.servers().filter_map(|role| role.kvstore_total_bytes);
         Some(capacity(sizes, copies))
-    }
-
-    /// Returns the volumes of the storage servers that report theirs.
-    pub(crate) fn volumes(&self) -> Vec<Volume> {
-        let volume = |role: &Role| {
-            Some(Volume {
-                total: role.kvstore_total_bytes?,
-                available: role.kvstore_available_bytes?,
-            })
-        };
-        self.servers().filter_map(volume).collect()
     }
 
     fn servers(&self) -> impl Iterator<Item = &Role> {

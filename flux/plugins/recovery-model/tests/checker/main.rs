@@ -4,4 +4,5 @@
 
 mod bounds;
 mod planted_bugs;
+mod resizing;
 mod starts;

@@ -39,76 +39,25 @@ fn database(generation: u64, generations: serde_json::Value) -> String {
 
 #[test]
 #[ignore = "needs kustomize, schemas"]
-fn no_node_goes_while_the_operator_moves_data() {
+fn only_a_database_that_holds_its_nodes_shrinks() {
     let production = Production::new();
     let nodes = "--set regions.sfo1.worker_pools.database.count";
     production.merge(&format!("{nodes}=12"));
     production.apply("sfo1 --yes").exits(0);
-    production.slow_down_operator("needsShrink");
     production.merge(&format!("{nodes}=9"));
-    production.resize_database(12, 9, &[]);
-    let commits = production.commits();
-    production.workspace.write("home/sfo1.full", "70");
-    production
-        .apply("sfo1 --yes --accept-problems")
-        .exits(2)
-        .says("would fill 94% of the volumes on 9 nodes");
-    assert_eq!(production.commits(), commits);
-    production.workspace.write("home/sfo1.full", "60");
-    for options in ["", "--accept-problems"] {
+    production.change("update", 2);
+    for options in ["", "--repair"] {
         production
-            .apply(&format!("sfo1 --yes --timeout 3s {options}"))
-            .exits(1)
-            .says("the operator moves data off processes. 2 of 3 processes are up to date");
-        assert_eq!(production.applied(), "");
+            .apply(&format!("sfo1 --yes {options}"))
+            .exits(2)
+            .says("the database does not hold its nodes yet");
     }
-    // The operator gets the processes on Terraform's nodes, and the budgets stay.
-    let layer = "show main:flux/clusters/prod-sfo1/role/standby/database.yaml";
-    let patch = production.on_remote(layer);
-    let leaving = (0..12).filter(|it| patch.contains(&format!("storage-10-20-0-{it}\n")));
-    assert_eq!(leaving.collect::<Vec<_>>(), [9, 10, 11], "{patch}");
-    assert_eq!(production.setting("sfo1", "FDB_NODES"), "12");
-
-    production.finish_rollout(2);
-    production
-        .apply("sfo1 --yes --timeout 3s")
-        .exits(1)
-        .says("the pod storage-10-20-0-9 runs on database-9, which leaves");
-    production.workspace.write("home/sfo1.servers", "pending");
-    production
-        .apply("sfo1 --yes --timeout 3s")
-        .exits(1)
-        .says("the pod storage-pending has no node");
     assert_eq!(production.applied(), "");
-    production.workspace.write("home/sfo1.servers", "10.20.0.8");
-    production
-        .workspace
-        .shell("rm home/fork.git/hooks/post-receive");
+
+    production.workspace.write("home/sfo1.hold", "{}");
     production.apply("sfo1 --yes").exits(0);
     assert_eq!(production.applied(), "sfo1");
-    assert_eq!(production.setting("sfo1", "FDB_NODES"), "9");
-    assert!(
-        !production
-            .on_remote(layer)
-            .contains("processGroupsToRemove")
-    );
-}
-
-#[test]
-#[ignore = "slow, needs kustomize, schemas"]
-fn a_smaller_database_refuses_a_drain_that_its_budgets_would_block() {
-    let production = Production::new();
-    let nodes = "--set regions.sfo1.worker_pools.database.count";
-    production.merge(&format!("{nodes}=12"));
-    production.apply("sfo1 --yes").exits(0);
-    production.merge(&format!("{nodes}=9"));
-    // The drain guard runs on a general node.
-    for node in ["database-1", "general-0"] {
-        production.resize_database(12, 9, &[node]);
-        let refusal = format!("reboots or replaces {node} while the database shrinks");
-        production.apply("sfo1 --yes").exits(2).says(&refusal);
-    }
-    assert_eq!(production.commits(), [""; 0]);
+    assert_eq!(production.commits(), ["Apply sfo1"]);
 }
 
 #[test]

@@ -64,61 +64,17 @@ impl Production {
 
 #[test]
 #[ignore = "slow, needs kustomize, schemas"]
-fn the_database_grows_after_its_nodes_and_shrinks_before_them() {
-    let production = Production::new();
-    let nodes = "--set regions.sfo1.worker_pools.database.count";
-    let seen_by_terraform =
-        "git -C fork.git grep -h FDB_NODES: main -- flux/clusters/prod-sfo1 >seen";
-    production
-        .workspace
-        .write("home/sfo1.effect", seen_by_terraform);
-    // The stand-in for the operator removes the servers when it gets the preparation.
-    let operator = "#!/bin/sh\ngit log -1 --format=%s main | grep -q Prepare && : >../sfo1.servers";
-    production.workspace.install("operator", operator);
-    let install = "install -D home/bin/operator home/fork.git/hooks/post-receive";
-    production.workspace.shell(install);
-    for (before, count, commits) in [
-        (9, 12, vec!["Apply sfo1"]),
-        (12, 9, vec!["Prepare sfo1", "Apply sfo1"]),
-    ] {
-        production.merge(&format!("{nodes}={count}"));
-        production.resize_database(before, count, &[]);
-        production
-            .run("plan production --out home/plan.json")
-            .exits(0);
-        production.apply("--plan home/plan.json").exits(0);
-        assert_eq!(
-            production.workspace.read("home/seen").trim(),
-            format!("FDB_NODES: \"{before}\"")
-        );
-        assert_eq!(production.setting("sfo1", "FDB_NODES"), count.to_string());
-        assert_eq!(production.commits(), commits);
-    }
-}
-
-#[test]
-#[ignore = "slow, needs kustomize, schemas"]
-fn no_run_removes_nodes_before_the_smaller_database_is_checked() {
+fn terraform_waits_until_a_merged_preparation_is_checked() {
     let production = Production::new();
     let workspace = &production.workspace;
-    let nodes = "--set regions.sfo1.worker_pools.database.count";
-    production.merge(&format!("{nodes}=12"));
-    production.apply("sfo1 --yes").exits(0);
-    production.merge(&format!("{nodes}=9"));
-    production.resize_database(12, 9, &[]);
-    production
-        .apply("sfo1 --repair --yes")
-        .exits(2)
-        .says("cannot shrink the database");
-
+    production.merge("--set dns_record=authz");
+    production.change("update", 2);
     production.protect();
     production
         .apply("sfo1 --yes")
         .exits(2)
         .says("Merge the branch");
     production.merge_branch("apply/prod-sfo1");
-    // The servers have left, so only the check holds back Terraform.
-    workspace.write("home/sfo1.servers", "");
     workspace.write("home/sfo1.broken", "");
     production
         .apply("sfo1 --yes --timeout 1s")

@@ -169,35 +169,6 @@ impl Production {
         }
     }
 
-    /// Lets Terraform plan another number of database nodes in `sfo1`, and reboots of other nodes.
-    /// The nodes before the change have one server each.
-    pub(super) fn resize_database(&self, before: u32, after: u32, rebooted: &[&str]) {
-        let address = |index| format!("10.20.0.{index}");
-        let nodes = |count| -> Value {
-            let node = |index| json!({ "pool": "database", "private_ip": address(index) });
-            (0..count)
-                .map(|it| (format!("database-{it}"), node(it)))
-                .collect()
-        };
-        let deleted: Vec<String> = (after..before).map(|it| format!("database-{it}")).collect();
-        let rollout = json!({
-            "number": 1, "status": "planned", "disruption": "none", "steps": ["Resize"],
-            "rebooted_nodes": rebooted, "deleted_nodes": deleted, "rolled_pools": [],
-            "interrupts_api": false, "irreversible": false,
-        });
-        let change = json!({
-            "actions": ["update"],
-            "before": { "nodes": nodes(before) },
-            "after": { "nodes": nodes(after), "rollout": rollout },
-        });
-        let cluster = json!({ "address": "cluster", "type": "inferadb_cluster", "change": change });
-        let plan = json!({ "resource_changes": [cluster] }).to_string();
-        self.workspace.write("home/sfo1.plan", &plan);
-        let addresses: Vec<String> = (0..before).map(address).collect();
-        self.workspace
-            .write("home/sfo1.servers", &addresses.join(" "));
-    }
-
     /// Returns the regions that Terraform has changed, in order.
     pub(super) fn applied(&self) -> String {
         self.workspace
@@ -210,9 +181,8 @@ impl Production {
 /// An API with one node, the database's log, the settings in `REGION.settings`, a Deployment with the
 /// image in `REGION.image`, FoundationDB in the version of `REGION.fdb`, a client with `REGION.libraries`,
 /// and a place for the baseline and the store's key. `REGION.database` replaces the FoundationDBCluster,
-/// `REGION.sample` adds to the log, and `REGION.servers` lists the addresses of the servers' nodes.
+/// `REGION.sample` adds to the log, and `REGION.hold` is the database's hold.
 /// `REGION.readyz` has the checks that fail, and files such as `REGION.nodes` replace those lists.
-/// `REGION.full` has the percentage to which the volume of each server is filled.
 struct Api {
     /// The path of the region's files, without an extension.
     files: PathBuf,
@@ -240,6 +210,7 @@ impl FakeApi for Api {
         let read = |name| serde_json::from_slice(&fs::read(self.file(name)).ok()?).ok();
         match (method, path.rsplit('/').next()?) {
             ("GET", "cluster-settings") => read("settings"),
+            ("GET", "fdb-holder") => read("hold"),
             ("GET", "inferadb-apply") => read("baseline"),
             ("PATCH", "inferadb-apply") => {
                 fs::write(self.file("baseline"), body.to_string()).unwrap();
@@ -287,46 +258,21 @@ impl FakeApi for Api {
                 let version = fs::read_to_string(self.file("fdb")).ok()?;
                 ("inferadb-fdb", json!({ "runningVersion": version }))
             }
-            "pods" if selector.is_some_and(|it| it.contains("fdb-cluster-name")) => {
-                let nodes = fs::read_to_string(self.file("servers")).ok()?;
-                let server = |address: &str| {
-                    let id = format!("storage-{}", address.replace('.', "-"));
-                    let labels = json!({ "foundationdb.org/fdb-process-group-id": id });
-                    let node = Some(address).filter(|it| *it != "pending");
-                    json!({ "metadata": { "name": id, "labels": labels }, "status": { "hostIP": node } })
-                };
-                return Some(nodes.split_whitespace().map(server).collect());
-            }
+            "pods" if selector.is_some_and(|it| it.contains("fdb-cluster-name")) => return None,
             "pods" => {
                 let libraries = fs::read_to_string(self.file("libraries")).unwrap_or_default();
                 let copy = |version| json!({ "name": format!("fdb-library-{version}") });
                 let copies: Vec<Value> = libraries.split_whitespace().map(copy).collect();
-                let running = json!({ "name": "foundationdb", "state": { "running": {} } });
-                // Without servers, the region has no database that the plugin could read.
-                let running = Vec::from_iter(self.file("servers").exists().then_some(running));
                 return Some(vec![json!({
                     "metadata": { "name": "fdb-status" },
                     "spec": { "initContainers": copies },
-                    "status": { "phase": "Running", "containerStatuses": running },
+                    "status": { "phase": "Running" },
                 })]);
             }
             _ => return None,
         };
         let item = json!({ "metadata": { "name": name }, "status": status });
         Some(vec![item])
-    }
-
-    fn exec(&self, _pod: &str, _container: &str, command: &[String]) -> Value {
-        assert_eq!(command.last().unwrap(), "status json");
-        let read = |name| fs::read_to_string(self.file(name)).unwrap_or_default();
-        let free = 100 - read("full").parse::<u64>().unwrap_or(10);
-        let role = json!({ "role": "storage", "kvstore_total_bytes": 100, "kvstore_available_bytes": free });
-        let process = |address: &str| (address.to_owned(), json!({ "roles": [role] }));
-        let processes: Value = read("servers").split_whitespace().map(process).collect();
-        let configuration = json!({ "redundancy_mode": "three_data_hall" });
-        let status =
-            json!({ "cluster": { "processes": processes, "configuration": configuration } });
-        json!({ "code": 0, "stdout": status.to_string(), "stderr": "" })
     }
 
     fn failing_checks(&self) -> Option<String> {

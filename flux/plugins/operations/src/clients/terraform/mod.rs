@@ -34,7 +34,7 @@ pub(crate) use adoption::Adoption;
 pub(crate) use attributes::AttributeChange;
 use events::{Event, Progress};
 use journal::Journal;
-pub(crate) use plan::{Change, Plan, PoolChange};
+pub(crate) use plan::{Change, Plan};
 pub(crate) use rollout::Rollout;
 use state::State;
 pub(crate) use tool::{PinnedProvider, Tool};

@@ -58,15 +58,6 @@ struct Details {
     after_unknown: Json,
 }
 
-/// What a plan does to the nodes of a pool.
-#[derive(Default)]
-pub(crate) struct PoolChange {
-    /// The nodes that leave the pool, with their private IP address. A stopped node has none.
-    pub(crate) removed: BTreeMap<String, Option<String>>,
-    /// The pool's new nodes, and the other nodes and pools of the cluster that go down.
-    pub(crate) disturbed: Vec<String>,
-}
-
 impl Change {
     /// Returns `create`, `update`, `delete`, `replace`, or `resume` for what an interrupted apply
     /// has left tainted.
@@ -150,44 +141,6 @@ impl Plan {
             .iter()
             .filter(|it| it.kind == "inferadb_cluster");
         clusters.any(|change| matches!(change.action(), "delete" | "replace"))
-    }
-
-    /// Returns what the update of the cluster does to a pool, unless the plan does not know that.
-    pub(crate) fn change_of_pool(&self, pool: &str) -> Option<PoolChange> {
-        let mut clusters = self.changes.iter();
-        let Some(cluster) = clusters.find(|it| it.kind == "inferadb_cluster") else {
-            return Some(PoolChange::default());
-        };
-        let before = cluster.change.before["nodes"].as_object()?;
-        let after = cluster.change.after["nodes"].as_object()?;
-        let going_down = match cluster.rollout() {
-            Some(Rollout::Planned {
-                rebooted_nodes,
-                deleted_nodes,
-                rolled_pools,
-                ..
-            }) => [rebooted_nodes, deleted_nodes, rolled_pools].concat(),
-            Some(Rollout::Refused { .. } | Rollout::Unknown) => return None,
-            None => Vec::new(),
-        };
-        let mut change = PoolChange::default();
-        for (name, node) in before {
-            if node["pool"] == pool && !after.contains_key(name) {
-                let address = node["private_ip"].as_str().map(str::to_owned);
-                change.removed.insert(name.clone(), address);
-            }
-        }
-        for (name, node) in after {
-            if node["pool"] == pool && !before.contains_key(name) {
-                change.disturbed.push(name.clone());
-            }
-        }
-        for name in going_down {
-            if !change.removed.contains_key(&name) {
-                change.disturbed.push(name);
-            }
-        }
-        Some(change)
     }
 
     pub(super) fn warnings_about(&self, address: &str) -> Vec<&str> {

@@ -13,7 +13,6 @@ mod preconditions;
 mod progression;
 mod regions;
 mod rollout;
-mod shrinking;
 
 use std::time::Duration;
 
@@ -90,7 +89,7 @@ async fn apply(args: &ApplyArgs, deployment: &Deployment) -> Result<Outcome> {
     for cluster in &running {
         check_role(cluster).await?;
         preview::check_database_upgrade(deployment, cluster).await?;
-        Box::pin(shrinking::check_room(&deployment.environment, cluster)).await?;
+        preconditions::check_holder(deployment, cluster).await?;
     }
     preconditions::check_agents(deployment, &running).await?;
     preconditions::check_destroyed(deployment, &steps).await?;
@@ -118,7 +117,6 @@ async fn apply(args: &ApplyArgs, deployment: &Deployment) -> Result<Outcome> {
     };
     let plans = Plans::new(deployment, region.is_none(), &clusters, Purpose::Apply).await?;
     preconditions::check_kept(&plans.regions, &steps)?;
-    let leaving = preconditions::leaving_nodes(deployment, &plans.regions)?;
     let base = format!("origin/{}", branch.name);
     let preview = Box::pin(plan(args, deployment, &plans, Some(&base))).await?;
     checked.dns_warnings.iter().for_each(|it| print_warning(it));
@@ -147,7 +145,6 @@ async fn apply(args: &ApplyArgs, deployment: &Deployment) -> Result<Outcome> {
         checked: &checked,
         environment: deployment.environment.clone(),
         unfinished,
-        leaving,
     };
     let mut applied = Vec::new();
     let mut stopped_at = None;
@@ -225,7 +222,9 @@ async fn check_can_proceed(
 async fn repair(args: &ApplyArgs, deployment: &Deployment) -> Result<Outcome> {
     let clusters = deployment.standbys_first(args.region.as_deref())?;
     deployment.check_credentials(&clusters).await?;
-    preconditions::check_repairable(deployment, &clusters)?;
+    for cluster in &clusters {
+        preconditions::check_holder(deployment, cluster).await?;
+    }
     let plans = Plans::new(deployment, false, &clusters, Purpose::Repair).await?;
     preconditions::check_kept(&plans.regions, &[])?;
     let mut preview = Box::pin(plan(args, deployment, &plans, None)).await?;

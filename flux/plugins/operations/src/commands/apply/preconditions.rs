@@ -12,9 +12,10 @@ use tokio::time::Instant;
 
 use super::baseline::Baseline;
 use super::health::{self, Health};
-use super::shrinking::LeavingNodes;
 use crate::clients::git::Branch;
 use crate::clients::inventory::Cluster;
+use crate::clients::kubernetes::Kubernetes;
+use crate::database::hold;
 use crate::deployment::preview::{Preview, RegionChanges};
 use crate::deployment::{Deployment, RegionPlan};
 use crate::output::duration::before;
@@ -37,20 +38,20 @@ pub(super) async fn steps(deployment: &Deployment, only: Option<&str>) -> Result
     Ok(steps)
 }
 
-/// Fails if a repair would remove nodes that the database still uses. It gives Flux nothing, so
-/// the database cannot shrink first.
-pub(super) fn check_repairable(deployment: &Deployment, clusters: &[&Cluster]) -> Result<()> {
-    let environment = &deployment.environment;
-    let mut changes = clusters
-        .iter()
-        .flat_map(|it| environment.changes(&it.region));
-    match changes.find(KeyChange::shrinks_database) {
-        None => Ok(()),
-        Some(change) => Err(Error::new(format!("a repair cannot shrink the database ({change})")).next(format!(
-            "Nothing was changed. In your working tree, undo that change, and run `flux inferadb init {}`.",
-            environment.name()
-        ))),
+/// Fails if a database shrinks before it has its hold. Terraform runs before Flux gets a release,
+/// so the provider would delete nodes that still have data.
+pub(super) async fn check_holder(deployment: &Deployment, cluster: &Cluster) -> Result<()> {
+    let mut changes = deployment.environment.changes(&cluster.region).into_iter();
+    let Some(change) = changes.find(KeyChange::shrinks_database) else {
+        return Ok(());
+    };
+    if !cluster.has_database() || hold::exists(&Kubernetes::connect(cluster).await?).await? {
+        return Ok(());
     }
+    let problem = format!("the database does not hold its nodes yet ({change})");
+    Err(Error::new(problem)
+        .context(&cluster.name)
+        .next("Nothing was changed. Undo the smaller `count`, and apply the other changes first."))
 }
 
 /// Fails if a cluster gets an image of the database's agent that does not exist.
@@ -129,21 +130,6 @@ pub(super) fn check_kept(plans: &[(&Cluster, RegionPlan)], steps: &[Step]) -> Re
         }
     }
     Ok(())
-}
-
-/// Returns the nodes that each cluster's database loses.
-pub(super) fn leaving_nodes(
-    deployment: &Deployment,
-    plans: &[(&Cluster, RegionPlan)],
-) -> Result<BTreeMap<String, LeavingNodes>> {
-    let mut leaving = BTreeMap::new();
-    for (cluster, plan) in plans {
-        if let RegionPlan::Ready(planned) = plan {
-            let nodes = LeavingNodes::of(&deployment.environment, cluster, &planned.plan)?;
-            leaving.insert(cluster.name.clone(), nodes);
-        }
-    }
-    Ok(leaving)
 }
 
 /// Fails if a region that has left the file still has resources. Without its root module, nothing

@@ -1,6 +1,6 @@
 //! Takes the steps of an approved plan. Their order comes from the crate `environment`.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::time::SystemTime;
 
@@ -14,7 +14,6 @@ use super::args::ApplyArgs;
 use super::baseline::Baseline;
 use super::health::{Health, PublicName};
 use super::overlap;
-use super::shrinking::LeavingNodes;
 use crate::clients::git::{Branch, Draft};
 use crate::clients::inventory::Cluster;
 use crate::clients::kubernetes::Kubernetes;
@@ -39,8 +38,6 @@ pub(super) struct Progression<'a> {
     pub(super) environment: Environment,
     /// The baselines that earlier runs have left, by cluster.
     pub(super) unfinished: BTreeMap<String, Baseline>,
-    /// The nodes that the databases lose, by cluster.
-    pub(super) leaving: BTreeMap<String, LeavingNodes>,
 }
 
 pub(super) enum Verdict<'a> {
@@ -187,14 +184,6 @@ impl<'a> Progression<'a> {
                 return Ok(stopped);
             }
         }
-        if runs_terraform
-            && let Some(nodes) = self.leaving.get(&cluster.name)
-            && let Err(error) = nodes.wait_until_empty(cluster, self.args.timeout).await
-        {
-            let next = "No node was changed. To wait longer, run the command again. To keep the \
-                        nodes, undo the smaller `count`, and apply that.";
-            return Ok(Verdict::Stopped(cluster, error.next(next)));
-        }
         let baseline = match unfinished {
             Some(baseline) => baseline,
             None => match Box::pin(self.begin(cluster, stage)).await? {
@@ -308,15 +297,9 @@ impl<'a> Progression<'a> {
         let mut branch = deployment.fetch_branch().await?;
         let only = self.args.region.as_deref();
         let proposal = format!("apply/{}", cluster.name);
-        let mut observed = Observed {
+        let observed = Observed {
             now: SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default(),
-            leaving: BTreeSet::new(),
         };
-        if let (Step::Change(_, Stage::Prepare), Some(nodes)) =
-            (step, self.leaving.get(&cluster.name))
-        {
-            observed.leaving = nodes.process_groups(cluster).await?;
-        }
         let edit = async |files: &Draft| {
             self.check_unchanged(files).await?;
             let steps = std::slice::from_ref(step);

@@ -85,16 +85,6 @@ impl Database {
     }
 }
 
-/// Says what the operator does, if it still has processes to remove.
-pub(super) async fn removal_of_processes(
-    cluster: &Cluster,
-    api: &Kubernetes,
-) -> Result<Option<String>> {
-    let object = object(cluster, api).await?;
-    let object = object.filter(|it| needs(it, "needsShrink"));
-    Ok(object.as_ref().and_then(work))
-}
-
 async fn object(cluster: &Cluster, api: &Kubernetes) -> Result<Option<Object>> {
     if !cluster.has_database() {
         return Ok(None);

@@ -6,6 +6,7 @@ use inferadb_terminal::error::{Error, Result};
 use crate::clients::inventory::Cluster;
 use crate::clients::terraform::Terraform;
 use crate::commands::kubeconfig;
+use crate::database::hold;
 use crate::deployment::{Deployment, kept_backups};
 use crate::output::progress::Step;
 use crate::procedures::Leases;
@@ -69,7 +70,8 @@ impl<'a> Deletion<'a> {
             Vec::new()
         };
         options.push("-destroy".to_owned());
-        let plan = self.terraform.plan(&options).await?;
+        leases.check().await?;
+        let plan = hold::plan_destroy(self.cluster, &self.terraform, &options).await?;
         if !deletes_backups {
             kept_backups::check_plan(&plan, deployment.name())?;
         }

@@ -6,11 +6,12 @@ use inferadb_terminal::error::{Error, Result};
 
 use crate::clients::inventory::Cluster;
 use crate::clients::terraform::{Adoption, Terraform};
+use crate::database::hold;
 use crate::deployment::Deployment;
 use crate::output::progress::Step;
 
 pub(super) struct Infrastructure<'a> {
-    region: &'a str,
+    cluster: &'a Cluster,
     adoption: Adoption<'a>,
     terraform: Terraform,
     /// A file that exists while the drill of this checkout is under way.
@@ -22,7 +23,7 @@ impl<'a> Infrastructure<'a> {
         let _step = Step::start("Initializing Terraform");
         let terraform = deployment.initialized_root(cluster).await?;
         Ok(Self {
-            region: &cluster.region,
+            cluster,
             adoption: deployment.adoption(),
             terraform,
             marker: deployment.workspace.path().join("drill"),
@@ -45,7 +46,7 @@ impl<'a> Infrastructure<'a> {
         let _step = Step::start("Planning");
         if self.exists().await? {
             return Err(
-                Error::new(format!("another drill has created {}", self.region))
+                Error::new(format!("another drill has created {}", self.cluster.region))
                     .next("If it has ended, pass `--clean-up`."),
             );
         }
@@ -56,7 +57,7 @@ impl<'a> Infrastructure<'a> {
         tokio::fs::write(&self.marker, "")
             .await
             .map_err(|error| Error::file("write", &self.marker, error))?;
-        let step = Step::start(format!("Creating {}", self.region));
+        let step = Step::start(format!("Creating {}", self.cluster.region));
         let plan = self
             .terraform
             .recover_and_plan(self.adoption, &step)
@@ -76,19 +77,20 @@ impl<'a> Infrastructure<'a> {
         if !plan.is_empty() {
             self.terraform.apply(&plan, &step).await?;
         }
-        step.finish(format!("Created {}", self.region));
+        step.finish(format!("Created {}", self.cluster.region));
         Ok(())
     }
 
     pub(super) async fn delete(&self) -> Result<()> {
-        let step = Step::start(format!("Deleting {}", self.region));
+        let step = Step::start(format!("Deleting {}", self.cluster.region));
         self.terraform.recover(self.adoption, &step).await?;
         if self.exists().await? {
-            let plan = self.terraform.plan(&["-destroy".to_owned()]).await?;
+            let options = ["-destroy".to_owned()];
+            let plan = hold::plan_destroy(self.cluster, &self.terraform, &options).await?;
             self.terraform.apply(&plan, &step).await?;
         }
         let _ = tokio::fs::remove_file(&self.marker).await;
-        step.finish(format!("Deleted {}", self.region));
+        step.finish(format!("Deleted {}", self.cluster.region));
         Ok(())
     }
 }

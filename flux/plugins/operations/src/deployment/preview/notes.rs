@@ -62,7 +62,7 @@ fn smaller_databases(environment: &Environment) -> impl Iterator<Item = String> 
         changes.find(KeyChange::shrinks_database)?;
         Some(format!(
             "The data of {} leaves the nodes before they go, and keeps its fault tolerance of {} \
-             throughout. `apply` first checks that the remaining volumes have room for the data.",
+             throughout. The database refuses unless the remaining volumes have room for the data.",
             environment.cluster_name(region),
             count(environment.redundancy(region).tolerated_nodes(), "node")
         ))

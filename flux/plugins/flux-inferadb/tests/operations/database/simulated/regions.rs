@@ -58,6 +58,24 @@ fn backups(world: &World) -> Vec<String> {
 }
 
 #[test]
+fn only_the_region_that_may_go_loses_its_hold() {
+    const HOLD: &str = "/api/v1/namespaces/kube-system/configmaps/fdb-holder";
+    let world = World::replicating(2);
+    let text = json!({ "format": 1, "cluster": "It replicates." }).to_string();
+    let held = json!({ "data": { "hold.json": text } });
+    for cluster in &world.fork.clusters {
+        cluster.put(HOLD, &held);
+    }
+    refuse_to_destroy(world, NYC1, "");
+    destroy(world, SFO1, "").exits(0);
+    let [active, standby] = [NYC1, SFO1].map(|site| world.fork.clusters[site].get(HOLD).unwrap());
+    assert_eq!(active, held);
+    let text = standby["data"]["hold.json"].as_str().unwrap();
+    assert!(!text.contains("cluster"), "{text}");
+    assert!(standby["metadata"]["annotations"]["inferadb.com/retired-at"].is_string());
+}
+
+#[test]
 fn a_deleted_standby_leaves_the_other_one_and_the_backup_running() {
     let world = World::replicating(3);
     let before = backups(world);
