@@ -24,6 +24,12 @@ spec:
   retryInterval: 1m
   timeout: 20m
   prune: true
+  # The holder changes these numbers with the pool. They stay in the manifests, or the operator's defaults would resize the database.
+  ignore:
+    - paths: [/spec/processCounts]
+      target: { kind: FoundationDBCluster, labelSelector: inferadb.com/sized-by }
+    - paths: [/spec/minAvailable]
+      target: { kind: PodDisruptionBudget, labelSelector: inferadb.com/sized-by }
   # Only the database itself: a problem with backups or replication has alerts, and must not block `apps`.
   healthChecks:
     - apiVersion: apps.foundationdb.org/v1beta2
