@@ -7,6 +7,7 @@ use provider_requests::PREVIEW_DESTROY;
 use crate::clients::inventory::Cluster;
 use crate::clients::terraform::Terraform;
 use crate::commands::kubeconfig;
+use crate::database::hold;
 use crate::deployment::{Deployment, kept_backups};
 use crate::output::progress::Step;
 use crate::procedures::Leases;
@@ -72,7 +73,8 @@ impl<'a> Deletion<'a> {
             Vec::new()
         };
         options.push("-destroy".to_owned());
-        let plan = self.terraform.plan(&options).await?;
+        leases.check().await?;
+        let plan = hold::plan_destroy(self.cluster, &self.terraform, &options).await?;
         if !deletes_backups {
             kept_backups::check_plan(&plan, deployment.name())?;
         }
