@@ -272,11 +272,9 @@ impl<'a> Progression<'a> {
                 let unused = deployment.unused_in_home(cluster).await?;
                 unused.delete_records(deployment).await?;
                 unused.delete_keys_and_buckets(deployment).await?;
-                // Terraform has created an app's bucket, or an app has left its earlier region.
-                let mut changes = self.environment.changes(&cluster.region).into_iter();
-                if changes.any(|it| it.key().starts_with("apps")) {
-                    Box::pin(deployment.complete_regions()).await?;
-                }
+                // Terraform can have created a bucket, for a new app or a new release. An app can
+                // also have left its earlier region.
+                Box::pin(deployment.complete_regions()).await?;
                 format!("Apply the changes of {name}")
             }
             Stage::CleanUp => {
