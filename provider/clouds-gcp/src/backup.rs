@@ -1,7 +1,8 @@
 //! Backup stores: a private bucket with versioning, lifecycle rules and a retention policy.
 //!
 //! With versioning, a retention policy still lets FoundationDB replace and delete objects, but
-//! keeps their versions (Cloud Storage docs, "Bucket Lock").
+//! keeps their versions (Cloud Storage docs, "Bucket Lock"). A backup can need objects that are
+//! older than that policy protects. Soft delete keeps those, and no role for objects can end it.
 
 use clouds::ResourceKind::Backup;
 use clouds::gcp::{ARCHIVE_CLASS, dual_region};
@@ -171,7 +172,10 @@ async fn create(
     spec: &BackupSpec,
     owner: &OwnershipId,
 ) -> Result<()> {
-    let settings = with_placement(cloud, spec, settings(spec))?;
+    let mut settings = with_placement(cloud, spec, settings(spec))?;
+    // This is Google's default too, but an organization can turn that default off.
+    let soft_delete = (7 * SECONDS_PER_DAY).to_string();
+    settings["softDeletePolicy"] = json!({ "retentionDurationSeconds": soft_delete });
     match (
         anchors::current(cloud, Backup, &spec.name).await?,
         bucket.find(cloud).await?,
