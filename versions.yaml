@@ -160,6 +160,12 @@ plugin_barman_cloud:
   chart: oci://ghcr.io/cloudnative-pg/charts/plugin-barman-cloud
   source: cloudnative-pg/charts, tag plugin-barman-cloud-v0.7.0 with the plugin 0.13.0
 
+k8up:
+  # renovate: datasource=docker depName=ghcr.io/k8up-io/k8up-chart/k8up
+  preferred: 4.10.1
+  chart: oci://ghcr.io/k8up-io/k8up-chart/k8up
+  source: k8up-io/k8up, tag k8up-4.10.1 with the operator 2.16.1
+
 # The next five versions are those of Helm charts.
 external_secrets:
   # renovate: datasource=helm depName=external-secrets registryUrl=https://charts.external-secrets.io
@@ -265,10 +271,21 @@ kubelet_serving_cert_approver:
   preferred: 0.11.0
   source: alex1989hu/kubelet-serving-cert-approver v0.11.0, deploy (the image of its manifests)
 
-talos_backup:
-  # renovate: datasource=docker depName=ghcr.io/siderolabs/talos-backup
-  preferred: v0.1.0-beta.3
-  source: siderolabs/talos-backup, the latest release (February 2025)
+# The images that take, encrypt and upload the snapshots of etcd.
+talosctl:
+  # renovate: datasource=docker depName=ghcr.io/siderolabs/talosctl
+  preferred: v1.14.1
+  source: siderolabs/talos, the preferred version of Talos
+
+sops:
+  # renovate: datasource=docker depName=ghcr.io/getsops/sops
+  preferred: v3.13.1-alpine
+  source: getsops/sops, the version of the tests
+
+rclone:
+  # renovate: datasource=docker depName=docker.io/rclone/rclone
+  preferred: 1.73.3
+  source: rclone/rclone, the version of the tests
 
 # The controllers of clusters on AWS. The first three versions are those of Helm charts.
 ebs_csi_driver:

@@ -263,7 +263,8 @@ fn manifests_use_the_preferred_versions() {
         preferred("kubelet_serving_cert_approver")
     )));
     let snapshots = read("flux/common/etcd-snapshots/cronjob.yaml");
-    assert!(snapshots.contains(&format!("talos-backup:v{}\n", preferred("talos_backup"))));
+    assert!(snapshots.contains(&format!("talosctl:v{}\n", preferred("talosctl"))));
+    assert!(snapshots.contains(&format!("rclone:{}\n", preferred("rclone"))));
     for (directory, component) in [
         ("ebs-csi-driver", "ebs_csi_driver"),
         ("node-termination-handler", "node_termination_handler"),

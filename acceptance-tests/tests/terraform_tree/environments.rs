@@ -361,7 +361,10 @@ fn assert_roles_have_the_boundary(resources: &[Json], environment: &str) {
         ("inferadb_fdb_backup", "/replica/aws/permissions_boundary"),
     ] {
         assert!(of_type(resources, kind).next().is_some(), "{kind}");
-        for resource in of_type(resources, kind) {
+        // The store for the snapshots of etcd has no replica, and so no role.
+        let has_role =
+            |resource: &&Json| !resource["address"].to_string().contains("etcd_snapshots");
+        for resource in of_type(resources, kind).filter(has_role) {
             let after = &resource["values"];
             assert_eq!(
                 after.pointer(pointer).and_then(Json::as_str),

@@ -75,7 +75,9 @@ fn leaves(value: &Json, pointer: &str) -> Vec<(String, Json)> {
 /// Returns an attribute of all resources of a type, as JSON.
 fn attribute(resources: &[Json], target: &str) -> String {
     let (kind, pointer) = target.split_at(target.find('/').unwrap());
+    // No key of the database's backups concerns the store for the snapshots of etcd.
     let values: Vec<_> = of_type(resources, kind)
+        .filter(|resource| !resource["address"].to_string().contains("etcd_snapshots"))
         .map(|resource| resource["values"].pointer(pointer))
         .collect();
     json!(values).to_string()

@@ -15,6 +15,22 @@ locals {
       thanos = try(var.observability_retention_days.metrics, null)
     } : store => { retention_days = days } if days != null
   }
+
+  # Barman and restic delete expired backups themselves. `s3:DeleteObject` only hides an object, whose version stays.
+  backup_policies = {
+    for kind, buckets in { postgres = var.postgres_buckets, volumes = var.volume_buckets } : kind => {
+      for app, bucket in buckets : app => jsonencode({
+        Version = "2012-10-17"
+        Statement = [{
+          Effect   = "Allow"
+          Action   = ["s3:AbortMultipartUpload", "s3:DeleteObject", "s3:GetObject", "s3:ListBucket", "s3:PutObject"]
+          Resource = formatlist("arn:${split(":", local.oidc_provider_arn)[1]}:s3:::%s", [bucket, "${bucket}/*"])
+          # If a bucket is deleted, any account can take its name.
+          Condition = { StringEquals = { "s3:ResourceAccount" = var.account_id } }
+        }]
+      })
+    }
+  }
 }
 
 # A cluster on AWS creates its own.
@@ -51,7 +67,6 @@ module "workload_roles" {
   backup_replica_owner   = var.backup_replica_owner
 }
 
-# Barman deletes expired backups itself. `s3:DeleteObject` only hides an object, whose version stays locked.
 module "postgres_roles" {
   source   = "../pod-role"
   for_each = var.postgres_buckets
@@ -62,18 +77,21 @@ module "postgres_roles" {
   oidc_provider_arn    = local.oidc_provider_arn
   permissions_boundary = var.permissions_boundary
 
-  policies = {
-    backups = jsonencode({
-      Version = "2012-10-17"
-      Statement = [{
-        Effect   = "Allow"
-        Action   = ["s3:AbortMultipartUpload", "s3:DeleteObject", "s3:GetObject", "s3:ListBucket", "s3:PutObject"]
-        Resource = formatlist("arn:${split(":", local.oidc_provider_arn)[1]}:s3:::%s", [each.value, "${each.value}/*"])
-        # If a bucket is deleted, any account can take its name.
-        Condition = { StringEquals = { "s3:ResourceAccount" = var.account_id } }
-      }]
-    })
-  }
+  policies = { backups = local.backup_policies.postgres[each.key] }
+}
+
+module "volume_roles" {
+  source   = "../pod-role"
+  for_each = var.volume_buckets
+
+  # With a long name of an app, only the name of its bucket is short enough.
+  name                 = trimprefix(each.value, "${var.bucket_prefix}-")
+  namespace            = each.key
+  service_account      = "volume-backups"
+  oidc_provider_arn    = local.oidc_provider_arn
+  permissions_boundary = var.permissions_boundary
+
+  policies = { backups = local.backup_policies.volumes[each.key] }
 }
 
 module "node_termination_queue" {

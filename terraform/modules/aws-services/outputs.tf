@@ -4,6 +4,7 @@ output "roles" {
     module.workload_roles.arns,
     one(module.observability[*].role_arns),
     { for app, role in module.postgres_roles : "pg-${app}" => role.arn },
+    { for app, role in module.volume_roles : "pv-${app}" => role.arn },
     { for queue in module.node_termination_queue : "node-termination-handler" => queue.role_arn },
   )
 }

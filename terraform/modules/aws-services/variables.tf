@@ -107,6 +107,13 @@ variable "postgres_buckets" {
   nullable    = false
 }
 
+variable "volume_buckets" {
+  description = "Names of the buckets for the backups of volumes, by app. Only the service account `volume-backups` in an app's namespace can use its bucket."
+  type        = map(string)
+  default     = {}
+  nullable    = false
+}
+
 variable "observability_retention_days" {
   description = "Days after which the buckets delete logs, traces and metrics. Only those with a value have a bucket. `observability_retention_days` only takes the keys `logs`, `metrics`, `traces`."
   type        = map(number)

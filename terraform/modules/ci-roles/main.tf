@@ -59,7 +59,7 @@ locals {
     Sid      = "NoData"
     Effect   = "Deny"
     Action   = ["s3:GetObject*"]
-    Resource = formatlist("arn:aws:s3:::${var.bucket_prefix}-${var.environment}-*-%s/*", ["fdb-backup*", "loki", "pg-*", "tempo", "thanos"])
+    Resource = formatlist("arn:aws:s3:::${var.bucket_prefix}-${var.environment}-*-%s", ["etcd/*.snap", "fdb-backup*/*", "loki/*", "pg-*/*", "pv-*/*", "tempo/*", "thanos/*"])
   }
 
   # Not for plans: the code of a pull request could remove the lock of a running apply.

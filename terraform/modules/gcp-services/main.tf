@@ -97,6 +97,24 @@ resource "google_storage_bucket_iam_member" "postgres" {
   role   = "roles/storage.${each.value[1]}"
 }
 
+# restic also deletes expired backups itself.
+resource "google_storage_bucket_iam_member" "volumes" {
+  for_each = var.volume_buckets
+
+  bucket = each.value
+  member = "${local.pods}:${each.key}:volume-backups"
+  role   = "roles/storage.objectUser"
+}
+
+# The job can neither read nor replace a snapshot.
+resource "google_storage_bucket_iam_member" "etcd_snapshots" {
+  count = var.etcd_snapshot_bucket == null ? 0 : 1
+
+  bucket = var.etcd_snapshot_bucket
+  member = "${local.pods}:etcd-snapshots:etcd-snapshots"
+  role   = "roles/storage.objectCreator"
+}
+
 resource "google_storage_bucket" "observability" {
   for_each = local.retention_days
 

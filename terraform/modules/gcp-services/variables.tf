@@ -48,8 +48,21 @@ variable "backup_bucket" {
   default     = null
 }
 
+variable "etcd_snapshot_bucket" {
+  description = "Name of the bucket for snapshots of etcd, or `null` for none."
+  type        = string
+  default     = null
+}
+
 variable "postgres_buckets" {
   description = "Names of the buckets for the backups of PostgreSQL, by app. Only the service account `postgres` in an app's namespace can use its bucket."
+  type        = map(string)
+  default     = {}
+  nullable    = false
+}
+
+variable "volume_buckets" {
+  description = "Names of the buckets for the backups of volumes, by app. Only the service account `volume-backups` in an app's namespace can use its bucket."
   type        = map(string)
   default     = {}
   nullable    = false

@@ -105,7 +105,7 @@ locals {
       },
     ]
 
-    # siderolabs/talos-backup, pkg/s3/s3.go. An upload in parts also needs `kms:Decrypt`.
+    # flux/common/etcd-snapshots only uploads. An upload in parts also needs `kms:Decrypt`.
     etcd-snapshots = [
       {
         Sid       = "Upload"

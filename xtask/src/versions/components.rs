@@ -378,9 +378,12 @@ pub(super) const COMPONENTS: &[Component] = &[
         &[Image("ghcr.io/alex1989hu/kubelet-serving-cert-approver")],
         &[],
     ),
+    component("talosctl", &[Image("ghcr.io/siderolabs/talosctl")], &[]),
+    component("sops", &[Image("ghcr.io/getsops/sops")], &[]),
+    component("rclone", &[Image("docker.io/rclone/rclone")], &[]),
     component(
-        "talos_backup",
-        &[Image("ghcr.io/siderolabs/talos-backup")],
+        "k8up",
+        &[Key("flux/optional/**/k8up/source.yaml", SOURCE_TAG)],
         &[],
     ),
     component(

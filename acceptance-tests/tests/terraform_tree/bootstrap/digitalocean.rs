@@ -252,6 +252,22 @@ pub(super) async fn assert_fails(laptop: &Laptop, script: &str, message: &str) {
     assert!(is_expected, "{message}: {}", ended.output);
 }
 
+/// Only one key reaches the copies of the backups, and it can only read the originals.
+fn assert_no_key_deletes_all_copies(laptop: &Laptop) {
+    let mut keys = laptop.documents_of("key");
+    keys.retain(|key| key["grants"].to_string().contains("-copies"));
+    let grants = [
+        ("copies", "readwrite"),
+        ("etcd", "read"),
+        ("fdb-backup", "read"),
+    ];
+    let grants = grants.map(|(end, permission)| {
+        json!({ "bucket": format!("{PREFIX}-nyc1-{end}"), "permission": permission })
+    });
+    assert_eq!(keys.len(), 1);
+    assert_eq!(keys[0]["grants"], Json::from_iter(grants));
+}
+
 /// Returns the HTTP status of a request to Spaces with a region's stored key for backups.
 async fn status_with_key(laptop: &Laptop, region: &str, method: &str, path: &str) -> String {
     let file = format!("staging/bucket-{region}-backup");
@@ -308,7 +324,8 @@ async fn the_home_of_staging_is_repaired_and_deleted() {
     assert_eq!(session.finish().await.code, None);
     let output = laptop.run(&bootstrap).await.succeeds();
     assert!(output.contains("revoke unused Spaces key"), "{output}");
-    assert_eq!(laptop.documents_of("key").len(), 5);
+    assert_eq!(laptop.documents_of("key").len(), 6);
+    assert_no_key_deletes_all_copies(&laptop);
     assert_eq!(
         laptop.decrypted("staging/dns", "token").await,
         "planted-dns"
@@ -332,7 +349,7 @@ async fn the_home_of_staging_is_repaired_and_deleted() {
     // The pods of nyc1 may still have their first key.
     let until_secrets = bootstrap.replace("infrastructure", "secrets");
     laptop.run(&until_secrets).await.succeeds();
-    assert_eq!(laptop.documents_of("key").len(), 11);
+    assert_eq!(laptop.documents_of("key").len(), 13);
     for (person, code) in [("second", 128), ("stranger", 0)] {
         let read = format!(
             "XDG_CONFIG_HOME=~/none SOPS_AGE_KEY_FILE=~/{person}.txt sops -d \

@@ -2,5 +2,5 @@ apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:
   - flagger
-patches:
-  - path: object-state.yaml
+components:
+  - ../../../common/object-state

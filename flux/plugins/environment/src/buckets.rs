@@ -2,8 +2,11 @@
 //! the plugin know them before they exist.
 
 use crate::environment::Environment;
-use crate::homes::{Bucket, app_bucket};
+use crate::homes::{Bucket, app_bucket, has_snapshot_bucket, volume_bucket};
 use crate::settings::Region;
+
+/// How many days a bucket keeps the hourly snapshots of etcd.
+pub const SNAPSHOT_DAYS: u32 = 7;
 
 impl Environment {
     /// Returns the home's region with a region's state and telemetry. Docker has none.
@@ -43,14 +46,51 @@ impl Environment {
         app_bucket(self.name(), self.settings(), region, app)
     }
 
+    /// Returns the buckets for the backups of volumes in a region, each with its app.
+    pub fn volume_buckets<'a>(
+        &'a self,
+        region: &'a Region,
+    ) -> impl Iterator<Item = (&'a str, Bucket)> {
+        let apps = self.settings().apps.keys();
+        apps.filter_map(|app| Some((app.as_str(), self.volume_bucket(region, app)?)))
+    }
+
+    pub(crate) fn volume_bucket(&self, region: &Region, app: &str) -> Option<Bucket> {
+        volume_bucket(self.name(), self.settings(), region, app)
+    }
+
+    /// Returns the buckets to which the apps of a region write their backups.
+    pub fn buckets_of_apps(&self, region: &Region) -> Vec<Bucket> {
+        let all = self.app_buckets(region).chain(self.volume_buckets(region));
+        all.map(|(_, bucket)| bucket).collect()
+    }
+
+    /// Returns the bucket with a copy of each of [`Self::copied_buckets`], if the home needs one.
+    pub fn copies_bucket(&self, region: &Region) -> Option<Bucket> {
+        let home = self.home().filter(|home| !home.facts().protects_versions)?;
+        self.bucket(region, "copies", home.api().app_backup_region(region)?)
+    }
+
+    /// Returns all buckets to which the pods of a region write backups.
+    pub fn copied_buckets(&self, region: &Region) -> Vec<Bucket> {
+        let database = self.backup_bucket(region).filter(|_| self.has_backups());
+        let platform = self.snapshot_bucket(region).into_iter().chain(database);
+        platform.chain(self.buckets_of_apps(region)).collect()
+    }
+
     /// Returns the bucket of a program in `Component::WITH_BUCKETS`, also if the file does not list it.
     pub fn telemetry_bucket(&self, region: &Region, program: &str) -> Option<Bucket> {
         self.bucket(region, program, self.home_region(region)?)
     }
 
-    /// Returns the bucket for the hourly snapshots of etcd, if the plugin creates one.
+    /// Returns the bucket for the hourly snapshots of etcd, unless the user brings one.
     pub fn snapshot_bucket(&self, region: &Region) -> Option<Bucket> {
-        self.bucket(region, "etcd", self.home()?.api().snapshot_region(region)?)
+        let bucket = self.bucket(
+            region,
+            "etcd",
+            self.home()?.api().app_backup_region(region)?,
+        );
+        bucket.filter(|_| has_snapshot_bucket(self.settings(), region))
     }
 
     fn bucket(&self, region: &Region, suffix: &str, place: &str) -> Option<Bucket> {

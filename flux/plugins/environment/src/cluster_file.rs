@@ -103,6 +103,8 @@ pub struct App {
     pub health: Option<String>,
     /// The bucket with the backups of its PostgreSQL.
     pub backup_bucket: Option<Bucket>,
+    /// The bucket with the backups of its volumes.
+    pub volume_bucket: Option<Bucket>,
 }
 
 impl ClusterFile {
@@ -128,6 +130,7 @@ impl ClusterFile {
                 database: app.database,
                 health: app.health().map(str::to_owned),
                 backup_bucket: environment.app_bucket(region, name),
+                volume_bucket: environment.volume_bucket(region, name),
             };
             (name.clone(), entry)
         });

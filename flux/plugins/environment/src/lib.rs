@@ -40,6 +40,7 @@ mod validation;
 mod writing;
 mod yaml_edit;
 
+pub use buckets::SNAPSHOT_DAYS;
 pub use changes::{KeyChange, Observed, Overlap, SmallerDatabase, Stage, Step};
 pub use cost::{Backups, CostItem, Estimate, Pool, Volumes};
 pub use draft::{Draft, NewApp, NewRegion, Size};

@@ -9,10 +9,15 @@ spec:
       template:
         spec:
           containers:
-            - name: talos-backup
+            - name: upload
               env:
-                - name: DISABLE_ENCRYPTION # the bucket encrypts with a KMS key
-                  value: "true"
+                - { name: RCLONE_CONFIG_HOME_TYPE, value: s3 }
+                - { name: RCLONE_CONFIG_HOME_PROVIDER, value: AWS }
+                - { name: RCLONE_CONFIG_HOME_ENV_AUTH, value: "true" }
+                - name: RCLONE_CONFIG_HOME_REGION
+                  value: ${ETCD_SNAPSHOTS_REGION}
+                - name: AWS_REGION # of STS
+                  value: ${ETCD_SNAPSHOTS_REGION}
                 - name: AWS_ROLE_ARN
                   value: arn:aws:iam::${ACCOUNT_ID}:role/${ENVIRONMENT}-${REGION}-etcd-snapshots
                 - name: AWS_WEB_IDENTITY_TOKEN_FILE

@@ -1,4 +1,5 @@
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:
+  - backup-copies
   - etcd-snapshots-key.yaml

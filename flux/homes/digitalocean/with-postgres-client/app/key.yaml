@@ -8,7 +8,7 @@ spec:
   refreshInterval: 5m
   secretStoreRef:
     kind: ClusterSecretStore
-    name: apps-${APP}
+    name: buckets-${APP}
   data:
     - secretKey: id
       remoteRef:

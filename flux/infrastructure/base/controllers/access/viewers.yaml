@@ -17,6 +17,7 @@ rules:
       - fluxcd.controlplane.io
       - gateway.envoyproxy.io
       - gateway.networking.k8s.io
+      - k8up.io
       - monitoring.coreos.com
       - policies.kyverno.io
       - postgresql.cnpg.io

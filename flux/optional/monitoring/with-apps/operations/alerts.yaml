@@ -24,7 +24,7 @@ spec:
         # A CronJob keeps its failed Job, also after a later one has succeeded.
         - alert: AppJobFailed
           expr: |
-            max by (namespace, job_name) (kube_job_failed{namespace=~"${APP_NAMES}", condition="true"}) == 1
+            max by (namespace, job_name) (kube_job_failed{namespace=~"${APP_NAMES}", job_name!~"(backup|prune)-volumes-.+", condition="true"}) == 1
             unless on (namespace, job_name) (
               label_replace(max by (namespace, job_name, owner_name) (kube_job_owner{owner_kind="CronJob"}), "cronjob", "$1", "owner_name", "(.+)")
               * on (namespace, job_name) group_left () max by (namespace, job_name) (kube_job_created)

@@ -123,7 +123,7 @@ spec:
             description: Slow disks cause elections.
             dashboard_url: ${DASHBOARD_URL/UID/nodes}
             runbook_url: ${RUNBOOKS_URL}/control-plane.md
-        # The CronJob is suspended in an environment without `etcd_snapshots`. Flux ends any other suspension.
+        # The CronJob is suspended in the region of a drill. Flux ends any other suspension.
         - alert: EtcdSnapshotOverdue
           expr: |
             time() - max(

@@ -216,6 +216,20 @@ fn variables(layers: &Layers<'_>, name: &str, app: &App, hosts: &[String]) -> Js
         variables["APP_BUCKET_REGION"] = json!(bucket.region);
         variables["APP_BACKUP_DAYS"] = json!(app.backup_days.to_string());
     }
+    if let Some(bucket) = layers.environment.volume_bucket(layers.region, name) {
+        match layers.environment.home() {
+            // The module aws-services names the role after the bucket, whose name is short enough.
+            Some(Home::Aws) => {
+                let prefix = layers.environment.settings().bucket_prefix();
+                let start = format!("{}-", prefix.unwrap_or_default());
+                variables["APP_VOLUME_ROLE"] = json!(bucket.name.strip_prefix(&start));
+            }
+            Some(Home::DigitalOcean | Home::Gcp) | None => {}
+        }
+        variables["APP_VOLUME_BUCKET"] = json!(bucket.name);
+        variables["APP_VOLUME_BUCKET_HOST"] = json!(bucket.host);
+        variables["APP_BACKUP_DAYS"] = json!(app.backup_days.to_string());
+    }
     let Some(first) = hosts.first() else {
         return variables;
     };

@@ -40,6 +40,7 @@ pub(super) fn settings_text(environment: &Environment, region: &Region) -> Strin
         platform(environment, region),
         home(environment, region),
         etcd_snapshots(environment, region),
+        backup_copies(environment, region),
         retention(settings),
         images(settings),
         services(settings),
@@ -182,14 +183,29 @@ fn etcd_snapshots(environment: &Environment, region: &Region) -> Values {
     let settings = environment.settings();
     let of_user = settings.etcd_snapshots.clone();
     let of_home = environment.snapshot_bucket(region);
-    let recipient = of_home.as_ref().and(settings.secret_recipients.first());
+    let recipients = of_home
+        .as_ref()
+        .map(|_| settings.secret_recipients.join(","));
     let bucket = of_user.map(|it| (it.bucket, it.region));
     let (name, place) = bucket.or(of_home.map(|it| (it.name, it.region))).unzip();
     vec![
         ("ETCD_SNAPSHOTS_SUSPENDED", json!(name.is_none())),
         ("ETCD_SNAPSHOTS_BUCKET", json!(name)),
         ("ETCD_SNAPSHOTS_REGION", json!(place)),
-        ("ETCD_SNAPSHOTS_RECIPIENT", json!(recipient)),
+        ("ETCD_SNAPSHOTS_RECIPIENT", json!(recipients)),
+    ]
+}
+
+fn backup_copies(environment: &Environment, region: &Region) -> Values {
+    let Some(copies) = environment.copies_bucket(region) else {
+        return Vec::new();
+    };
+    let sources = environment.copied_buckets(region).into_iter();
+    let sources: Vec<String> = sources.map(|bucket| bucket.name).collect();
+    vec![
+        ("BACKUP_COPIES_BUCKET", json!(copies.name)),
+        ("BACKUP_COPIES_HOST", json!(copies.host)),
+        ("BACKUP_COPIES_SOURCES", json!(sources.join(" "))),
     ]
 }
 

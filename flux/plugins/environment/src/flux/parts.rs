@@ -7,7 +7,10 @@ use inferadb_fleet::repository::tree::Tree;
 
 use crate::environment::Environment;
 use crate::names::HTTP_ISSUER;
-use crate::settings::{Alerts, App, Component, Region, Settings};
+use crate::settings::{Alerts, App, Component, PodSecurity, Region, Settings};
+
+/// The first minor version of Kubernetes that serves `MutatingAdmissionPolicy` by default.
+const MUTATING_POLICIES_MINOR: u32 = 36;
 
 /// The conditions that hold in a cluster.
 #[derive(Clone)]
@@ -33,6 +36,8 @@ impl Parts {
         let receivers: Vec<&str> = receivers.collect();
         let mut with_buckets = Component::WITH_BUCKETS.iter();
         let permanent = settings.regions.iter().filter(|region| !region.drill);
+        let minor = environment.kubernetes_version(region).split('.').nth(1);
+        let minor = minor.and_then(|minor| minor.parse().ok());
         let derived = [
             (profile.as_str(), true),
             ("cloud", profile.is_on_cloud()),
@@ -47,6 +52,11 @@ impl Parts {
             ),
             (HTTP_ISSUER, hosts().any(|it| settings.is_external(&it))),
             ("apps", apps().next().is_some()),
+            (
+                "volume-backups",
+                environment.volume_buckets(region).next().is_some(),
+            ),
+            ("mutating-policies", minor >= Some(MUTATING_POLICIES_MINOR)),
             ("alerts", !receivers.is_empty()),
             (
                 "probes",
@@ -88,11 +98,17 @@ impl Parts {
     /// Returns the conditions for the layer `app` of one app.
     pub(super) fn of_app(&self, app: &App) -> Self {
         let mut parts = self.clone();
+        let mut conditions = self.conditions.iter();
+        let has_volume_bucket =
+            conditions.any(|name| name == "volume-backups") && app.may_have_volumes();
         for (name, holds) in [
             ("hosts", !app.hosts.is_empty()),
             ("health-check", app.health().is_some()),
             ("database-client", app.database),
             ("postgres-client", app.postgres),
+            ("volume-backup-client", has_volume_bucket),
+            ("buckets", app.postgres || has_volume_bucket),
+            ("baseline", app.pod_security == PodSecurity::Baseline),
         ] {
             parts.conditions.extend(holds.then(|| name.to_owned()));
         }

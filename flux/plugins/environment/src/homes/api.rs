@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use clouds::ProviderType;
 use serde_json::Value as Json;
 
+use super::bucket::{has_snapshot_bucket, volume_bucket};
 use crate::hcl::Body;
 use crate::settings::{Checked, Home, Region, Settings};
 
@@ -25,14 +26,9 @@ pub(crate) trait HomeApi {
     /// Returns the home's region with a region's backups.
     fn backup_region<'a>(&self, region: &'a Region) -> Option<&'a str>;
 
-    /// Returns the home's region with the backups of a region's apps.
+    /// Returns the home's region with the backups of a region's apps and of its etcd.
     fn app_backup_region<'a>(&self, region: &'a Region) -> Option<&'a str> {
         self.backup_region(region)
-    }
-
-    /// Returns the home's region for the hourly snapshots of etcd, if the plugin creates their bucket.
-    fn snapshot_region<'a>(&self, _: &'a Region) -> Option<&'a str> {
-        None
     }
 
     /// Returns the host that serves the S3 API in one of the home's regions.
@@ -128,6 +124,8 @@ pub struct HomeFacts {
     pub has_proven_buckets: bool,
     /// Whether pods need keys for DNS and buckets, because they can have no identity there.
     pub has_static_keys: bool,
+    /// Whether a pod that writes to a bucket cannot destroy the versions in it.
+    pub(crate) protects_versions: bool,
     /// Whether it has a root module for the state buckets and the zone.
     pub(crate) has_account_root: bool,
     /// Whether regions can be on other clouds.
@@ -233,6 +231,7 @@ pub(crate) type CostRow = (&'static str, &'static str, &'static str, f64);
 /// Returns arguments that are outputs of the region's other modules.
 pub(super) fn from_cluster(
     arguments: Body,
+    environment: &str,
     settings: &Settings,
     region: &Region,
     outputs: &[&str],
@@ -243,15 +242,23 @@ pub(super) fn from_cluster(
     if settings.backup.is_some() {
         arguments = arguments.expression("backup_bucket", "module.backup.bucket");
     }
-    let mut clients = settings
-        .apps_in(region)
-        .filter(|(_, app)| app.postgres)
-        .peekable();
-    if clients.peek().is_some() {
-        let buckets = clients.fold(Body::new(), |body, (app, _)| {
-            body.expression(app, &format!("module.backup_{app}.bucket"))
-        });
-        arguments = arguments.expression("postgres_buckets", &buckets.into_object());
+    if has_snapshot_bucket(settings, region) {
+        arguments = arguments.expression("etcd_snapshot_bucket", "module.etcd_snapshots.bucket");
+    }
+    let apps = || settings.apps_in(region);
+    let with_postgres = apps().filter(|(_, app)| app.postgres);
+    let with_volumes =
+        apps().filter(|(app, _)| volume_bucket(environment, settings, region, app).is_some());
+    for (argument, module, apps) in [
+        ("postgres_buckets", "backup", Vec::from_iter(with_postgres)),
+        ("volume_buckets", "volumes", Vec::from_iter(with_volumes)),
+    ] {
+        if !apps.is_empty() {
+            let buckets = apps.into_iter().fold(Body::new(), |body, (app, _)| {
+                body.expression(app, &format!("module.{module}_{app}.bucket"))
+            });
+            arguments = arguments.expression(argument, &buckets.into_object());
+        }
     }
     // A component that leaves the file takes its bucket with it. `apply` asks before that.
     arguments.expression("force_destroy", "true")

@@ -7,11 +7,10 @@ use super::api::{
     Backend, CostRow, Dns, HomeApi, HomeFacts, HomeUsage, ModuleCall, NewPlace, Places,
     SecretCopies, from_cluster, with_telemetry_output,
 };
+use super::bucket::MAX_BUCKET_NAME;
 use crate::hcl::Body;
 use crate::locations;
 use crate::settings::{Checked, Region, Settings, require};
-
-const MAX_BUCKET_NAME: usize = 63;
 
 pub(super) struct Aws;
 
@@ -30,6 +29,7 @@ impl HomeApi for Aws {
             has_replicas: true,
             has_proven_buckets: true,
             has_static_keys: false,
+            protects_versions: true,
             has_account_root: true,
             spans_clouds: true,
             publishes_issuer: true,
@@ -230,6 +230,7 @@ impl HomeApi for Aws {
             module: "aws-services",
             arguments: from_cluster(
                 arguments,
+                environment,
                 settings,
                 region,
                 &["oidc_provider_id", "oidc_documents"],

@@ -22,6 +22,7 @@ impl HomeApi for DigitalOcean {
             has_replicas: false,
             has_proven_buckets: false,
             has_static_keys: true,
+            protects_versions: false,
             has_account_root: false,
             spans_clouds: false,
             publishes_issuer: false,
@@ -52,10 +53,6 @@ impl HomeApi for DigitalOcean {
         let other = region.backup_region.as_deref();
         let other = other.or_else(|| backup_region_of(&region.region));
         other.or_else(|| self.state_region(region))
-    }
-
-    fn snapshot_region<'a>(&self, region: &'a Region) -> Option<&'a str> {
-        self.app_backup_region(region)
     }
 
     fn bucket_host(&self, region: &str) -> String {

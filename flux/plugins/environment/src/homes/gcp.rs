@@ -28,6 +28,7 @@ impl HomeApi for Gcp {
             has_replicas: false,
             has_proven_buckets: false,
             has_static_keys: false,
+            protects_versions: true,
             has_account_root: true,
             spans_clouds: false,
             publishes_issuer: false,
@@ -153,7 +154,13 @@ impl HomeApi for Gcp {
         );
         Some(ModuleCall {
             module: "gcp-services",
-            arguments: from_cluster(arguments, settings, region, &["oidc_provider_id"]),
+            arguments: from_cluster(
+                arguments,
+                environment,
+                settings,
+                region,
+                &["oidc_provider_id"],
+            ),
             outputs: with_telemetry_output(outputs, settings),
         })
     }

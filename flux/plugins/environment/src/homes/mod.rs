@@ -17,7 +17,7 @@ use crate::settings::{Home, Region, Settings};
 pub use api::{Backend, Dns, HomeFacts, SecretCopies};
 pub(crate) use api::{CostRow, HomeApi, HomeUsage, NewPlace, Places};
 pub use bucket::Bucket;
-pub(crate) use bucket::app_bucket;
+pub(crate) use bucket::{MAX_BUCKET_NAME, app_bucket, has_snapshot_bucket, volume_bucket};
 
 impl Home {
     pub(crate) fn api(self) -> &'static dyn HomeApi {

@@ -11,6 +11,7 @@ use super::region::Region;
 /// The namespaces of the GitOps tree, besides those that start with `kube-`.
 pub const PLATFORM_NAMESPACES: &[&str] = &[
     "alloy",
+    "backup-copies",
     "cert-manager",
     "cilium-secrets",
     "cluster-autoscaler",
@@ -35,6 +36,7 @@ pub const PLATFORM_NAMESPACES: &[&str] = &[
     "secret-store",
     "tailscale",
     "trivy-system",
+    "volume-backups",
 ];
 
 /// The value of `health` for an app without an HTTP health check.
@@ -108,7 +110,7 @@ pub struct App {
     #[serde(default)]
     #[change(Free)]
     pub postgres: bool,
-    /// Days to which its PostgreSQL can be restored. Defaults to 14.
+    /// Days to which its volumes and its PostgreSQL can be restored. Defaults to 14.
     #[serde(default = "default_number::<14>")]
     #[schemars(range(min = 1, max = 3650), example = 30)]
     #[change(Free)]
@@ -167,7 +169,7 @@ pub struct Quota {
     #[schemars(range(min = 1), example = 16)]
     #[change(Free)]
     pub memory_gib: u32,
-    /// Volumes in GiB. Defaults to 100.
+    /// Volumes in GiB. With 0, the app gets no bucket for their backups. Defaults to 100.
     #[serde(default = "default_number::<100>")]
     #[schemars(example = 500)]
     #[change(Free)]
@@ -201,6 +203,11 @@ impl App {
     /// Returns the path of its health check, if it has one.
     pub fn health(&self) -> Option<&str> {
         (self.health != NO_HEALTH_CHECK && !self.hosts.is_empty()).then_some(&self.health)
+    }
+
+    /// No manifest says for sure whether an app has claims, so only its quota rules them out.
+    pub(crate) const fn may_have_volumes(&self) -> bool {
+        self.quota.storage_gib > 0
     }
 
     /// Returns whether a region has it. The role of a region decides about an app with `database`.

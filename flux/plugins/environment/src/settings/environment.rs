@@ -300,7 +300,8 @@ pub struct Settings {
     #[schemars(extend("x-scope" = [Scope::Full]))]
     #[change(Never(Way::NewEnvironment))]
     pub bucket_prefix: Option<String>,
-    /// Existing bucket for the clusters' secrets and for snapshots of etcd. Defaults to none.
+    /// Existing bucket for the clusters' secrets and for snapshots of etcd. Defaults to a new bucket
+    /// in each region, with only the hourly snapshots.
     #[schemars(extend("x-scope" = [Scope::Full, Scope::HomeAws]))]
     #[change(Ordered(Order::Snapshots))]
     pub etcd_snapshots: Option<EtcdSnapshots>,

@@ -35,12 +35,8 @@ pub(super) fn root(environment: &Environment, region: &Region) -> Body {
     if let Some(backup) = resources::backup(environment, region) {
         root = root.block(r#"module "backup""#, call("fdb-backup", backup));
     }
-    for (app, bucket) in environment.app_buckets(region) {
-        let backup = resources::app_backup(environment, region, app, &bucket);
-        root = root.block(
-            &format!(r#"module "backup_{app}""#),
-            call("fdb-backup", backup),
-        );
+    for (name, store) in resources::other_backups(environment, region) {
+        root = root.block(&format!(r#"module "{name}""#), call("fdb-backup", store));
     }
     let home = environment.home();
     let mut outputs = outputs(environment, region);

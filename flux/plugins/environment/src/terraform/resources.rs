@@ -6,6 +6,7 @@ use ipnet::Ipv4Net;
 use serde_json::{Value as Json, json};
 
 use super::registries;
+use crate::buckets::SNAPSHOT_DAYS;
 use crate::environment::Environment;
 use crate::hcl::Body;
 use crate::homes::{Bucket, Dns};
@@ -244,14 +245,38 @@ pub(super) fn backup(environment: &Environment, region: &Region) -> Option<Body>
     Some(arguments)
 }
 
-/// The backups of an app's PostgreSQL outlive the app and the region. They need no protection
-/// besides that.
-pub(super) fn app_backup(
-    environment: &Environment,
-    region: &Region,
-    app: &str,
-    bucket: &Bucket,
-) -> Body {
+/// Returns the backup stores besides FoundationDB's, each with the name of its module.
+pub(super) fn other_backups(environment: &Environment, region: &Region) -> Vec<(String, Body)> {
+    let settings = environment.settings();
+    let store = |bucket: Bucket, days: &Json| kept_store(environment, region, &bucket, days);
+    let of_app = |module: &str, (app, bucket): (&str, Bucket)| {
+        let days = json!({ "noncurrent_days": settings.apps.get(app).map(|app| app.backup_days) });
+        (format!("{module}_{app}"), store(bucket, &days))
+    };
+    let postgres = environment.app_buckets(region);
+    let volumes = environment.volume_buckets(region);
+    let mut stores: Vec<_> = postgres.map(|entry| of_app("backup", entry)).collect();
+    stores.extend(volumes.map(|entry| of_app("volumes", entry)));
+    if let Some(bucket) = environment.copies_bucket(region) {
+        // A copy outlasts a deletion for as long as any of the originals promises that.
+        let of_apps = settings.apps_in(region).map(|(_, app)| app.backup_days);
+        let of_database = settings
+            .backup
+            .as_ref()
+            .map(|backup| backup.noncurrent_days);
+        let days = of_apps.chain(of_database).fold(SNAPSHOT_DAYS, u32::max);
+        let days = json!({ "noncurrent_days": days });
+        stores.push(("copies".to_owned(), store(bucket, &days)));
+    } else if let Some(bucket) = environment.snapshot_bucket(region) {
+        // A home that needs the copies has no versions in this bucket, so the plugin creates it.
+        let days = json!({ "retention_days": SNAPSHOT_DAYS, "noncurrent_days": SNAPSHOT_DAYS });
+        stores.push(("etcd_snapshots".to_owned(), store(bucket, &days)));
+    }
+    stores
+}
+
+/// These backups outlive their app and their region. They need no protection besides that.
+fn kept_store(environment: &Environment, region: &Region, bucket: &Bucket, days: &Json) -> Body {
     let settings = environment.settings();
     let home = environment
         .home()
@@ -260,14 +285,11 @@ pub(super) fn app_backup(
         "name": bucket.name,
         "cloud_region": home.map(|home| format!("{home}/{}", bucket.region)),
     });
-    let options = json!({
-        "noncurrent_days": settings.apps.get(app).map(|it| it.backup_days),
-        "keep_backups": true,
-        "tags": settings.tags,
-    });
+    let options = json!({ "keep_backups": true, "tags": settings.tags });
     Body::of(&place)
         .expression("region_id", "module.region.id")
         .gap()
+        .values(days)
         .values(&options)
 }
 

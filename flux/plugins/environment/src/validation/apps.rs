@@ -2,7 +2,7 @@
 
 use clouds::ProviderType;
 
-use crate::homes::app_bucket;
+use crate::homes::{MAX_BUCKET_NAME, app_bucket};
 use crate::settings::{
     App, Checked, Component, PLATFORM_NAMESPACES, Problem, Settings, hosts_overlap, record_name,
     require,
@@ -14,9 +14,6 @@ const MAX_HOSTS: usize = 60;
 const MAX_HOSTS_OF_APP: usize = 31;
 /// Flux substitutes names without quotes, and YAML 1.1 reads no string in these.
 const YAML_WORDS: [&str; 9] = ["y", "n", "yes", "no", "on", "off", "true", "false", "null"];
-
-/// Of S3, Spaces and Cloud Storage.
-const MAX_BUCKET_NAME: usize = 63;
 
 pub(super) fn check(environment: &str, settings: &Settings) -> Checked {
     let inferadb = settings.zone().filter(|_| settings.has_inferadb());

@@ -33,9 +33,11 @@ pub(crate) fn check_plan(plan: &Plan, environment: &str) -> Result<()> {
     )))
 }
 
-/// Returns whether a bucket has backups of FoundationDB, and not those of an app's PostgreSQL.
+/// Returns whether a bucket has backups of FoundationDB, and not only those of an app or of etcd.
 pub(crate) fn is_of_foundationdb(bucket: &str) -> bool {
-    !bucket.contains("-pg-") || bucket.ends_with("-fdb-backup")
+    let is_of_app = ["-pg-", "-pv-"].iter().any(|part| bucket.contains(part));
+    let is_of_platform = ["-copies", "-etcd"].iter().any(|end| bucket.ends_with(end));
+    !(is_of_app || is_of_platform) || bucket.ends_with("-fdb-backup")
 }
 
 /// Returns the cloud and the region of each bucket by its name, for one region or for all. It asks

@@ -1,18 +1,40 @@
-//! The key `etcd_snapshots`, and the CronJob that it controls.
+//! The hourly snapshots of etcd, and the key `etcd_snapshots`.
 
-use serde_json::json;
+use serde_json::Value;
 
+use super::homes::PEOPLE;
 use super::user::User;
+
+const ROOT: &str = "terraform/environments/qa/fra1/main.tf";
+
+/// Returns the pod of the CronJob, which must not be suspended.
+fn pod(user: &User) -> Value {
+    let objects = user.objects("qa-fra1");
+    let job = &objects.get("CronJob", "etcd-snapshots")["spec"];
+    assert_eq!(job["suspend"], false);
+    job["jobTemplate"]["spec"]["template"]["spec"].clone()
+}
+
+fn variable<'a>(container: &'a Value, name: &str) -> &'a str {
+    let mut variables = container["env"].as_array().unwrap().iter();
+    let found = variables.find(|variable| variable["name"] == name);
+    found.unwrap()["value"].as_str().unwrap()
+}
 
 #[test]
 #[ignore = "needs kustomize, charts, schemas"]
-fn without_a_bucket_nothing_waits_for_one() {
-    let objects = User::with("staging").objects("qa-fra1");
-    for secret in objects.of_kind("ExternalSecret") {
-        assert_ne!(secret["metadata"]["namespace"], "etcd-snapshots");
+fn terraform_creates_their_bucket_and_lets_the_job_write_to_it() {
+    for (home, backend) in [("aws", "s3"), ("gcp", "gcs")] {
+        let user = User::new();
+        user.init_for_apps("production", home, "--components monitoring");
+        let (pod, root) = (pod(&user), user.read(ROOT));
+        let upload = &pod["containers"][0];
+        assert_eq!(variable(upload, "RCLONE_CONFIG_HOME_TYPE"), backend);
+        let bucket = format!("\"{}\"", variable(upload, "BUCKET"));
+        for text in [&bucket, "= module.etcd_snapshots.bucket"] {
+            assert!(root.contains(text), "{text}: {root}");
+        }
     }
-    let job = objects.get("CronJob", "etcd-snapshots");
-    assert_eq!(job["spec"]["suspend"], true);
 }
 
 #[test]
@@ -23,15 +45,10 @@ fn the_hourly_snapshots_go_to_the_region_of_the_bucket() {
         "qa --set bucket_prefix=acme --force \
          --set etcd_snapshots.bucket=acme-qa-etcd --set etcd_snapshots.region=eu-north-1",
     );
-    let objects = user.objects("qa-fra1");
-    let job = &objects.get("CronJob", "etcd-snapshots")["spec"];
-    assert_eq!(job["suspend"], false);
-    let container = &job["jobTemplate"]["spec"]["template"]["spec"]["containers"][0];
-    let variables = container["env"].as_array().unwrap();
-    for (name, value) in [("BUCKET", "acme-qa-etcd"), ("AWS_REGION", "eu-north-1")] {
-        let variable = json!({"name": name, "value": value});
-        assert!(variables.contains(&variable), "{container}");
-    }
+    let upload = &pod(&user)["containers"][0];
+    assert_eq!(variable(upload, "BUCKET"), "acme-qa-etcd");
+    assert_eq!(variable(upload, "RCLONE_CONFIG_HOME_REGION"), "eu-north-1");
+    assert!(!user.read(ROOT).contains("module.etcd_snapshots"));
 }
 
 #[test]
@@ -39,29 +56,19 @@ fn the_hourly_snapshots_go_to_the_region_of_the_bucket() {
 fn on_digitalocean_they_go_encrypted_to_another_city_and_can_be_restored_from_there() {
     let user = User::new();
     user.init_for_apps("production", "digitalocean", "--components monitoring");
-    let objects = user.objects("qa-fra1");
-    let job = &objects.get("CronJob", "etcd-snapshots")["spec"];
-    assert_eq!(job["suspend"], false);
-    let container = &job["jobTemplate"]["spec"]["template"]["spec"]["containers"][0];
-    let variable = |name: &str| {
-        let mut variables = container["env"].as_array().unwrap().iter();
-        variables.find(|it| it["name"] == name)?["value"].as_str()
-    };
-    assert_eq!(
-        variable("CUSTOM_S3_ENDPOINT"),
-        Some("https://ams3.digitaloceanspaces.com")
-    );
-    assert!(
-        variable("AGE_X25519_PUBLIC_KEY")
-            .unwrap()
-            .starts_with("age1")
-    );
-    assert_eq!(variable("DISABLE_ENCRYPTION"), None);
+    let pod = pod(&user);
+    let upload = &pod["containers"][0];
+    let endpoint = variable(upload, "RCLONE_CONFIG_HOME_ENDPOINT");
+    assert_eq!(endpoint, "ams3.digitaloceanspaces.com");
+    let recipients = variable(&pod["initContainers"][1], "SOPS_AGE_RECIPIENTS");
+    assert_eq!(recipients, PEOPLE.join(","));
 
-    let (key, bucket) = ("regions.fra1.restore_from", variable("BUCKET").unwrap());
+    let (key, bucket) = ("regions.fra1.restore_from", variable(upload, "BUCKET"));
     user.init(&format!(
         "qa --set {key}.bucket={bucket} --set {key}.key=restore/etcd.snapshot"
     ));
-    let root = user.read("terraform/environments/qa/fra1/main.tf");
-    assert!(root.contains(r#""digitalocean/ams3""#), "{root}");
+    let root = user.read(ROOT);
+    let (_, restore) = root.split_once("restore_from").unwrap();
+    let (restore, _) = restore.split_once('}').unwrap();
+    assert!(restore.contains(r#""digitalocean/ams3""#), "{root}");
 }

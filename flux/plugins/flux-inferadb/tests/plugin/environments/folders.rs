@@ -33,7 +33,9 @@ fn user_with_mistakes() -> User {
 }
 
 fn app_with_host(host: &str) -> String {
-    format!(r#"--set apps.shop={{"hosts":["{host}"],"database":true,"postgres":true}}"#)
+    format!(
+        r#"--set apps.shop={{"hosts":["{host}"],"database":true,"postgres":true,"pod_security":"baseline"}}"#
+    )
 }
 
 /// Returns the folders that the Kustomizations of a repository's clusters name.

@@ -13,6 +13,8 @@ use test_support::{charts, repository, settings};
 use super::homes::PEOPLE;
 use crate::repo::{Ran, Repo};
 
+const K8UP_DEFINITIONS: &str = "flux/plugins/flux-inferadb/tests/plugin/environments/k8up.yaml";
+
 const RELEASE_URL: &str = "https://git.example.com/product.git";
 const ON_CLOUD: &str = "--account 123456789012 --git-url https://github.com/acme/deploy.git \
                         --allowed-client-cidrs 203.0.113.7/32 --email ops@example.com --ci github";
@@ -176,6 +178,8 @@ impl User {
         let mut validate = self.command(&format!("validate {options} --crd-location"));
         validate
             .arg(gateway.join("charts/crds/crds/generated"))
+            .arg("--crd-location")
+            .arg(test_support::repository().join(K8UP_DEFINITIONS))
             .env("INFERADB_SCHEMA_DIR", test_support::schemas());
         validate
     }

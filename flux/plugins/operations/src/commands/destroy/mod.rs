@@ -213,14 +213,9 @@ fn describe(
 
 fn describe_backups(deployment: &Deployment, args: &DestroyArgs) -> &'static str {
     let environment = &deployment.environment;
-    let mut of_apps = environment
-        .regions()
-        .iter()
-        .flat_map(|it| environment.app_buckets(it));
-    match (
-        environment.has_backups() || of_apps.next().is_some(),
-        args.delete_backups,
-    ) {
+    let regions = environment.regions().iter();
+    let mut buckets = regions.flat_map(|region| environment.copied_buckets(region));
+    match (buckets.next().is_some(), args.delete_backups) {
         (false, _) => " It has no backups.",
         (true, false) => " It keeps the backups and the secrets.",
         (true, true) if deployment.settings().lost_regions.is_empty() => {

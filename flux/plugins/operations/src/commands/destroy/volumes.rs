@@ -1,4 +1,5 @@
-//! The volumes of a region's claims. Nothing backs up those of apps, so they outlive the region.
+//! The volumes of a region's claims. Those of apps are newer than their backups, so they outlive
+//! the region.
 
 use std::time::Duration;
 

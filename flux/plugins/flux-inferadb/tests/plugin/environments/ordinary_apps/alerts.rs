@@ -76,6 +76,54 @@ fn volumes_and_jobs() -> Vec<Value> {
     ]
 }
 
+fn volume_backups() -> Vec<Value> {
+    let claim = r#"persistentvolumeclaim="data""#;
+    let of_claim = |name, label: &str| {
+        series(
+            name,
+            &format!(r#"namespace="shop", {claim}, {label}"#),
+            "1x2000",
+        )
+    };
+    let bound = |name, other: Option<Value>, alert| {
+        let mut case = case(name, &[], 32 * 60, alert);
+        let phase = of_claim(
+            "kube_persistentvolumeclaim_status_phase",
+            r#"phase="Bound""#,
+        );
+        case["input_series"] = [phase].into_iter().chain(other).collect();
+        case
+    };
+    let backup = |path: &str, times| {
+        let labels = format!(r#"namespace="shop", path="/data/{path}""#);
+        Some(series("kube_volume_backup_time", &labels, times))
+    };
+    let job = r#"job_name="backup-volumes-backup-x2x4z-0""#;
+    let failed = format!(r#"{job}, condition="true""#);
+    let failure = [
+        ("kube_job_failed", failed.as_str(), "1x2000"),
+        ("kube_job_created", job, "0x2000"),
+    ];
+    let of_postgres = of_claim(
+        "kube_persistentvolumeclaim_labels",
+        r#"label_cnpg_io_cluster="postgres""#,
+    );
+    let left_out = of_claim(
+        "kube_persistentvolumeclaim_annotations",
+        r#"annotation_k8up_io_backup="false""#,
+    );
+    let (old, daily) = (Some("VolumeBackupOld"), "0x1440 86400x560");
+    vec![
+        bound("daily backups", backup("data", daily), None),
+        bound("the backups have ended", backup("data", "0x2000"), old),
+        bound("only another claim has any", backup("other", daily), old),
+        bound("a claim of PostgreSQL", Some(of_postgres), None),
+        bound("a claim that needs none", Some(left_out), None),
+        case("a failed backup", &failure, 30, Some("VolumeBackupFailed")),
+        case("an earlier failed backup", &failure, 32 * 60, None),
+    ]
+}
+
 fn databases() -> Vec<Value> {
     let pod = r#"pod="postgres-1""#;
     let up = ("cnpg_collector_up", pod, "1x1700");
@@ -135,7 +183,10 @@ fn standbys() -> Vec<Value> {
 fn a_risk_to_the_data_of_an_app_pages() {
     let cases = [volumes_and_jobs(), databases(), standbys()].concat();
     let files = ["apps", "postgres", "postgres-standbys"];
-    assert_rules(&shop("--postgres"), &files, &cases);
+    let user = shop("--postgres");
+    assert_rules(&user, &files, &cases);
+    // These cases last more than a day, which would take long with all rules.
+    assert_rules(&user, &["volume-backups"], &volume_backups());
 }
 
 /// An app can export a series with any name, and with any label but `namespace`.

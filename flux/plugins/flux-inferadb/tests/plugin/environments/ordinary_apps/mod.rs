@@ -5,6 +5,7 @@ mod findings;
 mod manifests;
 mod postgres;
 mod pull_requests;
+mod volumes;
 
 use super::user::User;
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use clouds::{BucketSpec, Grants};
 use inferadb_environment::settings::RetentionDays;
 use inferadb_environment::terraform::region_backend;
-use inferadb_environment::{Environment, Home, Region};
+use inferadb_environment::{Environment, Home, Region, SNAPSHOT_DAYS};
 use inferadb_terminal::error::Result;
 use serde_json::{Value as Json, json};
 
@@ -19,8 +19,6 @@ use crate::secrets::secret_store::Properties;
 const INCOMPLETE_UPLOAD_DAYS: u32 = 7;
 /// How many days a bucket keeps telemetry beyond the retention of the program that writes it.
 const MARGIN_DAYS: u32 = 14;
-/// How many days a bucket keeps the hourly snapshots of etcd.
-const SNAPSHOT_DAYS: u32 = 7;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Content {
@@ -134,10 +132,24 @@ pub(super) fn keys(
     let mut keys: Vec<Key> = telemetry.collect();
     let snapshots = environment.snapshot_bucket(region);
     keys.extend(snapshots.map(|bucket| key("etcd", bucket.name)));
-    let of_apps = environment
-        .app_buckets(region)
-        .filter(|(_, it)| exists(&it.name));
-    keys.extend(of_apps.map(|(app, bucket)| key(&format!("pg-{app}"), bucket.name)));
+    let postgres = environment.app_buckets(region).map(|entry| ("pg", entry));
+    let volumes = environment
+        .volume_buckets(region)
+        .map(|entry| ("pv", entry));
+    for (kind, (app, bucket)) in postgres.chain(volumes) {
+        if exists(&bucket.name) {
+            keys.push(key(&format!("{kind}-{app}"), bucket.name));
+        }
+    }
+    let copies = environment.copies_bucket(region);
+    if let Some(copies) = copies.filter(|bucket| exists(&bucket.name)) {
+        let mut copier = key("copies", copies.name);
+        let sources = environment.copied_buckets(region).into_iter();
+        let sources = sources.filter(|bucket| exists(&bucket.name));
+        let grants = sources.map(|bucket| (bucket.name, "read".to_owned()));
+        copier.grants.extend(grants);
+        keys.push(copier);
+    }
     let store_of = |region| {
         environment
             .backup_bucket(region)

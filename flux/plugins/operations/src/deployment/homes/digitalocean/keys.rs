@@ -81,9 +81,7 @@ pub(crate) async fn needed_keys(deployment: &Deployment) -> Result<Vec<Key>> {
     let (environment, provider) = (&deployment.environment, &deployment.provider);
     let regions = || environment.regions().iter();
     let mut buckets = Vec::new();
-    let of_apps = regions().flat_map(|region| environment.app_buckets(region));
-    let stores = regions().filter_map(|region| environment.backup_bucket(region));
-    let stores = stores.chain(of_apps.map(|(_, bucket)| bucket));
+    let stores = regions().flat_map(|region| environment.copied_buckets(region));
     for place in stores.map(|it| it.region).collect::<BTreeSet<_>>() {
         let cloud = HomeRegion::new(provider, Home::DigitalOcean, &place);
         buckets.extend(cloud.buckets().await?);

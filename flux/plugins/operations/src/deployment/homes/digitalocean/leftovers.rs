@@ -57,15 +57,14 @@ impl<'a> Leftovers<'a> {
             .add_records(deployment, removed_records(deployment, cluster)?)
             .await?;
         // The backups of an app stay, but nothing writes to them any more.
-        let kept: Vec<_> = deployment
+        let kept = deployment
             .environment
-            .app_buckets(deployment.region(cluster)?)
-            .collect();
+            .buckets_of_apps(deployment.region(cluster)?);
         let deployed = cluster
             .apps
             .values()
-            .filter_map(|app| app.backup_bucket.as_ref());
-        let left = deployed.filter(|bucket| kept.iter().all(|(_, it)| it.name != bucket.name));
+            .flat_map(|app| app.backup_bucket.iter().chain(&app.volume_bucket));
+        let left = deployed.filter(|bucket| kept.iter().all(|kept| kept.name != bucket.name));
         found
             .with_keys(deployment, left.map(|it| it.name.clone()).collect())
             .await

@@ -1,8 +1,8 @@
-# It only has the key of the app's bucket.
+# It only has the keys of the app's buckets.
 apiVersion: external-secrets.io/v1
 kind: ClusterSecretStore
 metadata:
-  name: apps-${APP}
+  name: buckets-${APP}
 spec:
   conditions:
     - namespaces:
@@ -14,5 +14,5 @@ spec:
         caProvider: { type: ConfigMap, name: kube-root-ca.crt, namespace: secret-store, key: ca.crt }
       auth:
         serviceAccount:
-          name: apps-${APP}
+          name: buckets-${APP}
           namespace: secret-store

@@ -1,4 +1,5 @@
-# What `CanaryFailed` reads.
+# What `CanaryFailed` and `VolumeBackupOld` read. A patch replaces a whole list, so both share this one. kube-state-metrics ignores a
+# kind that the cluster lacks.
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
 metadata:
@@ -11,6 +12,9 @@ spec:
         extraRules:
           - apiGroups: [flagger.app]
             resources: [canaries]
+            verbs: [list, watch]
+          - apiGroups: [k8up.io]
+            resources: [snapshots]
             verbs: [list, watch]
       customResourceState:
         enabled: true
@@ -38,3 +42,16 @@ spec:
                       info:
                         labelsFromPath:
                           spec: [status, lastPromotedSpec]
+              - groupVersionKind: { group: k8up.io, version: v1, kind: Snapshot }
+                metricNamePrefix: kube_volume_backup
+                labelsFromPath:
+                  name: [metadata, name]
+                  namespace: [metadata, namespace]
+                  path: [spec, paths, "0"]
+                metrics:
+                  - name: time
+                    help: Time at which the backup of a claim has started.
+                    each:
+                      type: Gauge
+                      gauge:
+                        path: [spec, date]
