@@ -75,6 +75,10 @@ test-postgres: ## Test the Django guide with CloudNativePG: a release, a drain, 
 	$(if $(PROGRAMS),,$(error Set PROGRAMS to the folder of docs/develop/testing-postgres.md))
 	@$(XTASK) test --postgres '$(abspath $(PROGRAMS))'
 
+test-volumes: ## Test the backups of volumes and etcd with K8up, restic and rclone; needs root (PROGRAMS=folder)
+	$(if $(PROGRAMS),,$(error Set PROGRAMS to the folder of docs/develop/testing-volumes.md))
+	@$(XTASK) test --volumes '$(abspath $(PROGRAMS))'
+
 test-vms: ## Test encryption, a firewall, an upgrade and a rollback on real Talos in QEMU; needs root
 	@$(XTASK) test --vms
 

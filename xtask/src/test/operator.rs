@@ -1,5 +1,5 @@
-//! `make test-operator` and `make test-postgres`. They need programs that no package has, and are in no
-//! other tier.
+//! `make test-operator`, `make test-postgres` and `make test-volumes`. They need programs that no
+//! package has, and are in no other tier.
 
 use std::path::Path;
 
@@ -92,6 +92,19 @@ pub(super) fn run_postgres(sh: &Shell, programs: &Path) -> Result<()> {
         .args(["-patience=10m", "-postgres"])
         .arg(programs)
         .run()?)
+}
+
+pub(super) fn run_volumes(sh: &Shell, programs: &Path) -> Result<()> {
+    let supplied = ["k8up", "k8up-chart", "rclone", "restic"];
+    check_supplied(programs, &supplied, "docs/develop/testing-volumes.md")?;
+    Build::WithoutSdks.compile(sh, &["--bins"])?;
+    let needs = "age charts cni-plugins containerd coredns flux-live helm kubelet kustomize schemas \
+                 sops versitygw";
+    for need in needs.split(' ') {
+        needs::obtain(sh, need)?;
+    }
+    let test = checks::with_pods(sh, "TestVolumes", "volumes")?;
+    Ok(test.arg("-volumes").arg(programs).run()?)
 }
 
 fn check_supplied(programs: &Path, names: &[&str], page: &str) -> Result<()> {

@@ -35,6 +35,14 @@ pub(crate) struct Selection {
         conflicts_with = "patterns"
     )]
     pub(super) postgres: Option<PathBuf>,
+    /// Run the test of the backups of volumes, with the programs in this folder
+    #[arg(
+        long,
+        value_name = "FOLDER",
+        group = "suites",
+        conflicts_with = "patterns"
+    )]
+    pub(super) volumes: Option<PathBuf>,
     /// Run the test on real Talos in QEMU
     #[arg(long, group = "suites", conflicts_with = "patterns")]
     pub(super) vms: bool,

@@ -178,7 +178,9 @@ func (c *cluster) writeSecrets(root, app string, secrets map[string]object) []by
 	encrypt(".cluster-key", "cluster", object{"key": clusterKey}, person)
 	secrets["dns"] = object{"token": []byte("unused")}
 	for _, region := range regionNames {
-		secrets["bucket-"+region+"-etcd"] = object{"id": []byte("unused"), "secret": []byte("unused")}
+		for _, user := range []string{"copies", "etcd", "pv-" + app} {
+			secrets["bucket-"+region+"-"+user] = object{"id": []byte("unused"), "secret": []byte("unused")}
+		}
 	}
 	secrets["key-"+app] = object{"key": []byte(read(c.path("app.age")))}
 	for name, data := range secrets {

@@ -72,6 +72,19 @@ func (c *cluster) define(groups ...string) error {
 	return nil
 }
 
+// defineBackups lets the API server store the objects that apps get for K8up, whose definitions are only in its chart.
+func (c *cluster) defineBackups() (err error) {
+	schema := object{"openAPIV3Schema": object{"type": "object", "x-kubernetes-preserve-unknown-fields": true}}
+	for _, kind := range []string{"PodConfig", "Schedule"} {
+		plural := strings.ToLower(kind) + "s"
+		err = errors.Join(err, c.create(nil, newObject("apiextensions.k8s.io/v1", "CustomResourceDefinition", "", plural+".k8up.io", object{"spec": object{
+			"group": "k8up.io", "scope": "Namespaced", "names": object{"kind": kind, "plural": plural},
+			"versions": []object{{"name": "v1", "served": true, "storage": true, "schema": schema}},
+		}})))
+	}
+	return err
+}
+
 func (c *cluster) definitionsAreEstablished() (err error) {
 	for _, definition := range c.list(definitionKind) {
 		err = errors.Join(err, c.need(definitionKind, "", definition.name(), "Established"))

@@ -101,6 +101,9 @@ func (c *cluster) installRelease(release object, name, version string, valuesFro
 	charts := must(filepath.Glob(filepath.Join(*build, "charts", name+"-[v0-9]*")))
 	if len(charts) == 0 {
 		c.note("HelmReleases that are marked ready, without pods", release.name())
+		if name == "k8up" {
+			return errors.Join(c.need("Namespace", "", namespace), c.retry(release, c.defineBackups))
+		}
 		if release.text("spec", "install", "crds") == "Skip" {
 			return c.need("Namespace", "", namespace)
 		}

@@ -63,6 +63,9 @@ func (c *cluster) startOffline(images map[string]image, charts map[string]string
 	c.startRegistry(images, charts)
 	node := c.startFirstNode()
 	check(c.define("cilium.io", "cert-manager.io", "acme.cert-manager.io", "monitoring.coreos.com"))
+	if charts["k8up"] == "" {
+		check(c.defineBackups())
+	}
 	return node
 }
 

@@ -5,3 +5,10 @@ patches:
   - target: { kind: EnvoyProxy }
     patch: |
       - { op: add, path: /spec/provider/kubernetes/envoyDeployment/container/image, value: "docker.io/envoyproxy/envoy:local" }
+  # Only TestVolumes has its chart.
+  - target: { kind: HelmRelease|OCIRepository, name: k8up }
+    patch: |
+      $patch: delete
+      apiVersion: v1
+      kind: Any
+      metadata: { name: any }

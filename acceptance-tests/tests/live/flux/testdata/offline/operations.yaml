@@ -12,3 +12,10 @@ patches:
       - { op: add, path: /spec/url, value: "oci://127.0.0.1:5000/charts/blackbox-exporter" }
       - { op: add, path: /spec/ref/tag, value: 1.0.0 }
       - { op: add, path: /spec/insecure, value: true }
+  # Only TestVolumes has its image.
+  - target: { kind: CronJob, name: backup-copies }
+    patch: |
+      $patch: delete
+      apiVersion: v1
+      kind: Any
+      metadata: { name: any }
