@@ -125,7 +125,8 @@ pub(super) fn lost_addresses(frozen: &Texts, files: &Texts, product: &Path) -> V
     lost
 }
 
-/// Returns a line for each argument of a module that two versions of a repository do not share.
+/// Returns a line for each argument of a module that two versions of a repository do not share,
+/// and one for each new module.
 pub(super) fn changed_arguments(before: &Texts, after: &Texts) -> Vec<String> {
     let [before, after] = [before, after].map(|files| {
         let mut all = BTreeSet::new();
@@ -137,12 +138,19 @@ pub(super) fn changed_arguments(before: &Texts, after: &Texts) -> Vec<String> {
                 for (key, mut lines) in arguments.into_iter().filter(|(key, _)| *key != "source") {
                     // The order of an object's attributes means nothing.
                     lines.sort();
-                    all.insert((format!("{root} changes the argument {module}.{key}"), lines));
+                    all.insert((root.to_owned(), module.to_owned(), key.to_owned(), lines));
                 }
             }
         }
         all
     });
     let changed = before.symmetric_difference(&after);
-    changed.map(|(line, _)| line.clone()).collect()
+    let describe = changed.map(|(root, module, key, _)| {
+        if before.iter().any(|old| (&old.0, &old.1) == (root, module)) {
+            format!("{root} changes the argument {module}.{key}")
+        } else {
+            format!("{root} adds the module {module}")
+        }
+    });
+    describe.collect()
 }
