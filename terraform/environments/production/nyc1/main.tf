@@ -148,6 +148,17 @@ module "backup" {
   keep_backups        = var.keep_backups
 }
 
+module "etcd_snapshots" {
+  source = "../../../modules/fdb-backup"
+
+  name      = "inferadb-production-nyc1-etcd"
+  region_id = module.region.id
+
+  retention_days  = 7
+  noncurrent_days = 7
+  keep_backups    = true
+}
+
 module "services" {
   source = "../../../modules/aws-services"
 
@@ -163,10 +174,11 @@ module "services" {
   bucket_prefix                = "inferadb"
   observability_retention_days = { logs = 30, traces = 7, metrics = 365 }
 
-  oidc_provider_id = module.cluster.oidc_provider_id
-  oidc_documents   = module.cluster.oidc_documents
-  backup_bucket    = module.backup.bucket
-  force_destroy    = true
+  oidc_provider_id     = module.cluster.oidc_provider_id
+  oidc_documents       = module.cluster.oidc_documents
+  backup_bucket        = module.backup.bucket
+  etcd_snapshot_bucket = module.etcd_snapshots.bucket
+  force_destroy        = true
 }
 
 output "region" {
