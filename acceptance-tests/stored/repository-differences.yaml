@@ -19,6 +19,24 @@ format-1/inferadb-on-aws:
   - terraform/environments/production/nyc1 changes the argument routers.oauth_secret
   - terraform/environments/production/sfo1 changes the argument routers.auth_key_secret
   - terraform/environments/production/sfo1 changes the argument routers.oauth_secret
+  # The old values leave etcd without snapshots.
+  - prod-nyc1/cluster-settings changes the variable ETCD_SNAPSHOTS_BUCKET
+  - prod-nyc1/cluster-settings changes the variable ETCD_SNAPSHOTS_REGION
+  - prod-nyc1/cluster-settings changes the variable ETCD_SNAPSHOTS_SUSPENDED
+  - prod-sfo1/cluster-settings changes the variable ETCD_SNAPSHOTS_BUCKET
+  - prod-sfo1/cluster-settings changes the variable ETCD_SNAPSHOTS_REGION
+  - prod-sfo1/cluster-settings changes the variable ETCD_SNAPSHOTS_SUSPENDED
+  # The buckets for the backups of etcd and of volumes.
+  - terraform/environments/production/nyc1 adds the module etcd_snapshots
+  - terraform/environments/production/nyc1 adds the module volumes_ledger
+  - terraform/environments/production/nyc1 adds the module volumes_shop
+  - terraform/environments/production/nyc1 changes the argument services.etcd_snapshot_bucket
+  - terraform/environments/production/nyc1 changes the argument services.volume_buckets
+  - terraform/environments/production/sfo1 adds the module etcd_snapshots
+  - terraform/environments/production/sfo1 adds the module volumes_ledger
+  - terraform/environments/production/sfo1 adds the module volumes_shop
+  - terraform/environments/production/sfo1 changes the argument services.etcd_snapshot_bucket
+  - terraform/environments/production/sfo1 changes the argument services.volume_buckets
 
 format-1/production-on-digitalocean:
   # The store `apps-shop` is gone. `upgrade` names the step.
@@ -31,6 +49,9 @@ format-1/production-on-digitalocean:
   - prod-nyc1/cluster-settings changes the variable FOUNDATIONDB
   - prod-nyc1/cluster-settings changes the variable INFERADB
   - terraform/environments/production/nyc1 changes the argument cluster.delete_volumes
+  # The buckets for the backups of volumes, and for the copies of all backups.
+  - terraform/environments/production/nyc1 adds the module copies
+  - terraform/environments/production/nyc1 adds the module volumes_shop
 
 format-1/trial-on-gcp:
   # As above.
@@ -44,6 +65,29 @@ format-2/inferadb-on-aws:
   - terraform/environments/production/nyc1 changes the argument cluster.worker_pools
   - terraform/environments/production/sfo1 changes the argument cluster.destroy_if_unreachable
   - terraform/environments/production/sfo1 changes the argument cluster.worker_pools
+  # The old values leave etcd without snapshots.
+  - prod-nyc1/cluster-settings changes the variable ETCD_SNAPSHOTS_BUCKET
+  - prod-nyc1/cluster-settings changes the variable ETCD_SNAPSHOTS_REGION
+  - prod-nyc1/cluster-settings changes the variable ETCD_SNAPSHOTS_SUSPENDED
+  - prod-sfo1/cluster-settings changes the variable ETCD_SNAPSHOTS_BUCKET
+  - prod-sfo1/cluster-settings changes the variable ETCD_SNAPSHOTS_REGION
+  - prod-sfo1/cluster-settings changes the variable ETCD_SNAPSHOTS_SUSPENDED
+  # The buckets for the backups of etcd and of volumes.
+  - terraform/environments/production/nyc1 adds the module etcd_snapshots
+  - terraform/environments/production/nyc1 adds the module volumes_ledger
+  - terraform/environments/production/nyc1 adds the module volumes_shop
+  - terraform/environments/production/nyc1 changes the argument services.etcd_snapshot_bucket
+  - terraform/environments/production/nyc1 changes the argument services.volume_buckets
+  - terraform/environments/production/sfo1 adds the module etcd_snapshots
+  - terraform/environments/production/sfo1 adds the module volumes_ledger
+  - terraform/environments/production/sfo1 changes the argument services.etcd_snapshot_bucket
+  - terraform/environments/production/sfo1 changes the argument services.volume_buckets
+
+format-2/production-on-digitalocean:
+  # The buckets for the backups of volumes, and for the copies of all backups.
+  - terraform/environments/production/nyc1 adds the module copies
+  - terraform/environments/production/nyc1 adds the module volumes_files
+  - terraform/environments/production/nyc1 adds the module volumes_shop
 
 format-3/inferadb-on-aws:
   # As above.
@@ -51,3 +95,26 @@ format-3/inferadb-on-aws:
   - terraform/environments/production/nyc1 changes the argument cluster.worker_pools
   - terraform/environments/production/sfo1 changes the argument cluster.destroy_if_unreachable
   - terraform/environments/production/sfo1 changes the argument cluster.worker_pools
+  # The old values leave etcd without snapshots.
+  - prod-nyc1/cluster-settings changes the variable ETCD_SNAPSHOTS_BUCKET
+  - prod-nyc1/cluster-settings changes the variable ETCD_SNAPSHOTS_REGION
+  - prod-nyc1/cluster-settings changes the variable ETCD_SNAPSHOTS_SUSPENDED
+  - prod-sfo1/cluster-settings changes the variable ETCD_SNAPSHOTS_BUCKET
+  - prod-sfo1/cluster-settings changes the variable ETCD_SNAPSHOTS_REGION
+  - prod-sfo1/cluster-settings changes the variable ETCD_SNAPSHOTS_SUSPENDED
+  # The buckets for the backups of etcd and of volumes.
+  - terraform/environments/production/nyc1 adds the module etcd_snapshots
+  - terraform/environments/production/nyc1 adds the module volumes_ledger
+  - terraform/environments/production/nyc1 adds the module volumes_shop
+  - terraform/environments/production/nyc1 changes the argument services.etcd_snapshot_bucket
+  - terraform/environments/production/nyc1 changes the argument services.volume_buckets
+  - terraform/environments/production/sfo1 adds the module etcd_snapshots
+  - terraform/environments/production/sfo1 adds the module volumes_ledger
+  - terraform/environments/production/sfo1 changes the argument services.etcd_snapshot_bucket
+  - terraform/environments/production/sfo1 changes the argument services.volume_buckets
+
+format-3/production-on-digitalocean:
+  # The buckets for the backups of volumes, and for the copies of all backups.
+  - terraform/environments/production/nyc1 adds the module copies
+  - terraform/environments/production/nyc1 adds the module volumes_files
+  - terraform/environments/production/nyc1 adds the module volumes_shop
