@@ -8,4 +8,4 @@ patches:
     patch: |
       - op: replace
         path: /spec/conditions/0/namespaces
-        value: [cert-manager, etcd-snapshots, fdb-dr, flux-system, inferadb, monitoring, tailscale]
+        value: [backup-copies, cert-manager, etcd-snapshots, fdb-dr, flux-system, inferadb, monitoring, tailscale]
