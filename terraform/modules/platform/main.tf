@@ -110,6 +110,8 @@ module "cluster" {
   disk_encryption     = local.is_on_digitalocean ? true : null
   deletion_protection = coalesce(var.deletion_protection, var.profile == "production")
 
+  destroy_if_unreachable = var.destroy_if_unreachable
+
   cloud_integration                        = local.is_on_cloud ? true : null
   digitalocean_controller_token_wo         = var.digitalocean_controller_token
   digitalocean_controller_token_wo_version = local.is_on_digitalocean ? var.secrets_version : null

@@ -123,6 +123,12 @@ variable "deletion_protection" {
   default     = null
 }
 
+variable "destroy_if_unreachable" {
+  description = "Whether a destroy gives up a cluster that does not respond, although a workload may hold it. Apply it first."
+  type        = bool
+  default     = null
+}
+
 variable "git_url" {
   description = "URL of the Git repository with the cluster's folder, which starts with `https://` or `ssh://`."
   type        = string
