@@ -6,11 +6,11 @@ go 1.27.0
 require (
 	github.com/digitalocean/godo v1.261.0
 	golang.org/x/oauth2 v0.38.0
-	google.golang.org/api v0.319.0
+	google.golang.org/api v0.321.0
 )
 
 require (
-	cloud.google.com/go/auth v0.24.8 // indirect
+	cloud.google.com/go/auth v0.24.9 // indirect
 	cloud.google.com/go/auth/oauth2adapt v0.3.1 // indirect
 	cloud.google.com/go/compute/metadata v0.10.0 // indirect
 	github.com/cespare/xxhash/v2 v2.3.0 // indirect
