@@ -111,6 +111,7 @@ module "cluster" {
   deletion_protection = coalesce(var.deletion_protection, var.profile == "production")
 
   destroy_if_unreachable = var.destroy_if_unreachable
+  aws                    = var.permissions_boundary == null ? null : { permissions_boundary = var.permissions_boundary }
 
   cloud_integration                        = local.is_on_cloud ? true : null
   digitalocean_controller_token_wo         = var.digitalocean_controller_token

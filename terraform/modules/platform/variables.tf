@@ -129,6 +129,12 @@ variable "destroy_if_unreachable" {
   default     = null
 }
 
+variable "permissions_boundary" {
+  description = "On AWS, the ARN of the policy that limits the roles of the nodes."
+  type        = string
+  default     = null
+}
+
 variable "git_url" {
   description = "URL of the Git repository with the cluster's folder, which starts with `https://` or `ssh://`."
   type        = string

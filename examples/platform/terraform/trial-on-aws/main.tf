@@ -39,7 +39,7 @@ module "platform" {
   }
 }
 
-# The role with which the cluster creates volumes. The provider `aws` takes its region from AWS_REGION.
+# The role with which the cluster creates volumes. The provider `aws` needs any region in AWS_REGION.
 module "roles" {
   source = "git::REPOSITORY//terraform/modules/workload-roles?ref=COMMIT"
 
