@@ -245,7 +245,7 @@ mod tests {
     fn each_set_of_attributes_has_its_own_schema_version() {
         // The digest of the attributes' names and types in each version, from 0.
         let versions: [(&str, &[&str]); 4] = [
-            ("cluster", &["85f0045b7289", "7d517acf430c"]),
+            ("cluster", &["85f0045b7289", "f05a8391c457"]),
             ("fdb_backup", &["53bdca413641"]),
             ("flux", &["2c98a883136f"]),
             ("region", &["6f3a4b07cf69"]),

@@ -151,7 +151,7 @@ impl Defined {
         specs.map(entry).collect()
     }
 
-    /// Returns what stands for the objects of a remote base, in any of its versions.
+    /// Returns one entry for all objects of a remote base, in any of its versions.
     pub(super) fn remote(url: &str) -> Self {
         let (name, _version) = url.split_once('?').unwrap_or((url, ""));
         Self {
