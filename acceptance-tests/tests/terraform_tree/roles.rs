@@ -154,7 +154,7 @@ fn assert_cannot_destroy_backups(policies: &[&Json]) {
 /// Asserts that the backup agents of a region can read the replica among the resources of the
 /// `other` region, and that no role can do more with a replica.
 pub(crate) fn assert_reads_the_other_replica(resources: &[Json], other: &[Json]) {
-    let backup = &of_type(other, "inferadb_fdb_backup").next().unwrap()["values"];
+    let backup = crate::settings::backup_store(other, "backup");
     let mut grants = Vec::new();
     for policy in of_type(resources, "aws_iam_role_policy").map(|policy| &policy["values"]) {
         let for_replicas = statements(&policy["policy"])

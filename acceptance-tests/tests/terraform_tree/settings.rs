@@ -43,7 +43,7 @@ pub(crate) fn assert_describe(root: &Path, resources: &[Json]) {
     let nodes = cluster["nodes"].as_object().unwrap().values();
     let database_nodes = nodes.filter(|node| node["pool"] == "database").count();
     assert_eq!(settings["FDB_NODES"], database_nodes.max(1).to_string());
-    let backup = values("inferadb_fdb_backup").unwrap_or(&Json::Null);
+    let backup = backup_store(resources, "backup");
     assert_eq!(
         settings["FDB_BACKUP_BUCKET"],
         backup["name"].as_str().unwrap_or_default()
@@ -59,6 +59,15 @@ pub(crate) fn assert_describe(root: &Path, resources: &[Json]) {
             on_aws(url, &settings["AWS_REGION"])
         );
     }
+}
+
+/// Returns the values of the backup store in a module of the root, or null.
+pub(crate) fn backup_store<'a>(resources: &'a [Json], module: &str) -> &'a Json {
+    let address = format!("module.{module}.inferadb_fdb_backup.this");
+    let store = resources
+        .iter()
+        .find(|resource| resource["address"] == *address);
+    store.map_or(&Json::Null, |store| &store["values"])
 }
 
 /// The sandbox's S3 has another host, and no TLS.

@@ -263,7 +263,11 @@ impl<'a> Progression<'a> {
                 unused.delete_keys_and_buckets(deployment).await?;
                 // Terraform can have created a bucket, for a new app or a new release. An app can
                 // also have left its earlier region.
-                Box::pin(deployment.complete_regions()).await?;
+                let changes = self.environment.changes(&cluster.region).into_iter();
+                let mut keys = changes.map(|change| change.key());
+                if keys.any(|key| key.starts_with("apps") || key.contains("release")) {
+                    Box::pin(deployment.complete_regions()).await?;
+                }
                 format!("Apply the changes of {name}")
             }
             Stage::CleanUp => {
