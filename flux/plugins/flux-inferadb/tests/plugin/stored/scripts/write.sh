@@ -93,6 +93,8 @@ END
     create shop --host shop.example.test
     add_external_secret apps/production/shop web
     create ledger --host ledger.example.test --database
+    init production --set 'accepted_risks=[pages-nobody, shared-database]' \
+      --set 'accepted_bugs=[denies-granted-access, allows-revoked-access]'
     ;;
   trial-on-gcp)
     new_on_cloud trial --cloud gcp --region europe-west3 --gcp-project example-trial --gcp-project-number 111111111111 \
