@@ -215,6 +215,7 @@ impl Provider {
             holds: (self.config.holder)
                 .filter(|_| world.api_responds())
                 .map(|_| world.board.observe()),
+            pools_with_holder: BTreeSet::new(),
             rotates_cas: self.rotates(),
             deferred_repairs: BTreeSet::new(),
             released: BTreeSet::new(),

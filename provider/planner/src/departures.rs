@@ -32,6 +32,9 @@ pub enum Objection {
     Refuses(String),
     /// The hold cannot be read, for this reason. It holds everything.
     Unreadable(String),
+    /// The pool says that it has a holder, and no hold names the pool. The objection has the pool's
+    /// name. For example, one apply shrinks a database and brings the release with its holder.
+    Missing,
 }
 
 /// Objections by the name of their hold.
@@ -162,7 +165,17 @@ impl<'a> View<'a> {
         let Some(holds) = &self.observed.holds else {
             return BTreeMap::new();
         };
-        self.taken_by(step)
-            .map_or_default(|(pool, keys)| holds.of_pool(&pool, &keys))
+        let Some((pool, keys)) = self.taken_by(step) else {
+            return BTreeMap::new();
+        };
+        let may_name_pool = |hold: &Result<Hold, String>| {
+            hold.as_ref().map_or(true, |hold| hold.pools.contains(&pool))
+        };
+        if self.observed.pools_with_holder.contains(&pool)
+            && !holds.holders.values().any(may_name_pool)
+        {
+            return BTreeMap::from([(pool, Objection::Missing)]);
+        }
+        holds.of_pool(&pool, &keys)
     }
 }

@@ -40,6 +40,8 @@ pub struct Observation {
     pub workloads: Workloads,
     /// `None` if the Kubernetes API does not return them.
     pub holds: Option<Holds>,
+    /// The worker pools that say that a workload holds them, whether or not its hold exists yet.
+    pub pools_with_holder: BTreeSet<String>,
     /// Whether the cluster moves to new CAs.
     pub rotates_cas: bool,
     /// The add-ons whose objects may lag behind machine configs that are already current.

@@ -175,3 +175,27 @@ async fn a_lost_cluster_that_expects_a_holder_must_be_given_up(kind: Kind) {
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
 }
+
+/// The holder comes with Flux, which an apply changes after the nodes.
+#[acceptance]
+async fn a_pool_that_expects_a_holder_loses_no_node_before_the_hold_exists(kind: Kind) {
+    const MISSING: &[&str] = &["`db`: the pool has the annotation", "not installed yet"];
+    let pool = |count: u32, annotations: &str| {
+        format!("worker_pool {{\nname = \"db\"\ncount = {count}\nmachine_type = \"small\"\n{annotations}}}\n")
+    };
+    let held = "annotations = { \"inferadb.com/hold\" = \"store\" }\n";
+    let cluster = Running::create(kind, |it| {
+        it.workers = 0;
+        it.extra = pool(2, "");
+    })
+    .await;
+    let apply = async |pools: String| cluster.configure(|it| it.extra = pools).apply().await;
+
+    apply(pool(1, held)).await.fails().says(MISSING);
+    assert_no_node_is_touched(&cluster).await;
+    apply(pool(2, held)).await.succeeds();
+    apply(String::new()).await.fails().says(MISSING);
+    assert_no_node_is_touched(&cluster).await;
+    apply(pool(1, "")).await.succeeds();
+    assert_eq!(cluster.world.inventory().await.machines().len(), 2);
+}

@@ -1,5 +1,6 @@
 //! What holds object to, in words.
 
+use holds::Hold;
 use planner::{Objection, Objections};
 use tf_provider::Diagnostic;
 
@@ -15,6 +16,11 @@ fn reason(objection: &Objection) -> String {
         }
         Objection::Waits(reason) | Objection::Refuses(reason) => reason,
         Objection::Unreadable(problem) => &format!("it holds everything, because {problem}"),
+        Objection::Missing => &format!(
+            "the pool has the annotation `{}`, but its holder is not installed yet. Apply the \
+             other changes first, or remove the annotation if the pool has no such workload",
+            Hold::LABEL
+        ),
     };
     // A line break would forge a progress line, and an escape sequence could hide text.
     text.replace(char::is_control, " ")
@@ -36,7 +42,7 @@ pub(super) fn activity(objections: &Objections) -> String {
 /// Returns whether waiting cannot help.
 pub(super) fn is_final(objections: &Objections) -> bool {
     let mut all = objections.values();
-    all.any(|objection| matches!(objection, Objection::Refuses(_) | Objection::Unreadable(_)))
+    all.any(|objection| !matches!(objection, Objection::Unanswered | Objection::Waits(_)))
 }
 
 /// Explains why nodes cannot leave. `severity` is [`Diagnostic::error`] or [`Diagnostic::warning`].

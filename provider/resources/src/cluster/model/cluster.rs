@@ -407,6 +407,15 @@ impl ClusterModel {
         pools.filter_map(|(index, pool)| Some((index, pool.name.as_str()?, pool)))
     }
 
+    /// Returns the worker pools that say that they get a holder. A holder is installed after the
+    /// nodes, so the state may never have seen its hold.
+    pub(crate) fn pools_with_holder(&self) -> impl Iterator<Item = &str> {
+        self.pools().filter_map(|(_, name, pool)| {
+            let annotations = pool.annotations.known()?;
+            annotations.contains_key(holds::Hold::LABEL).then_some(name)
+        })
+    }
+
     /// Returns the worker pool with that name.
     pub(crate) fn pool(&self, name: &str) -> Option<&WorkerPool> {
         self.pools()

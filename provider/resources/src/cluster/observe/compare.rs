@@ -84,6 +84,7 @@ impl Comparison<'_> {
             is_etcd_full: self.facts.is_etcd_full,
             workloads: workloads(self.spec, self.prior, self.keyring, self.facts)?,
             holds: self.facts.holds.clone(),
+            pools_with_holder: self.pools_with_holder(),
             rotates_cas: self.keyring.is_rotating(),
             lagging_addons: &self.facts.addons.marked | &self.journal.outdated_addons,
             has_leftovers: self.facts.has_lost_nodes,
@@ -92,6 +93,13 @@ impl Comparison<'_> {
             misplaced: misplaced(self.spec, self.facts),
             completed: self.journal.completed.clone(),
         })
+    }
+
+    /// A removed pool has its annotation only in the state.
+    fn pools_with_holder(&self) -> BTreeSet<String> {
+        let earlier = self.prior.iter().flat_map(|prior| &prior.pools_with_holder);
+        let removed = earlier.filter(|pool| !self.spec.rollouts.contains_key(*pool));
+        removed.chain(&self.spec.pools_with_holder).cloned().collect()
     }
 
     /// Returns the number of lost voters if no member returns a member list.

@@ -6,7 +6,6 @@
 use std::time::Duration;
 
 use clouds::{AnchorResource, AnchorTag, Cloud, Machine};
-use holds::Hold;
 use planner::Holds;
 use tf_provider::{Diagnostic, PlanContext};
 use tokio::time::{sleep, timeout};
@@ -29,14 +28,6 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 const ATTEMPTS: u64 = 3;
 
 impl ClusterModel {
-    /// Returns whether a pool says that it gets a holder. A holder is installed after the creation,
-    /// so the state may never have seen its hold.
-    fn expects_holder(&self) -> bool {
-        let pools = self.worker_pool.known().into_iter().flatten();
-        let mut annotations = pools.filter_map(|pool| pool.annotations.known());
-        annotations.any(|annotations| annotations.contains_key(Hold::LABEL))
-    }
-
     pub(super) fn is_given_up(&self) -> bool {
         self.destroy_if_unreachable.known() == Some(&true)
     }
@@ -50,7 +41,7 @@ impl ClusterModel {
 /// Returns whether a cluster counts as held while its holds cannot be read. `had_holder` is what
 /// the private state says.
 pub(super) fn may_be_held(anchor: &AnchorResource, state: &ClusterModel, had_holder: bool) -> bool {
-    let is_expected = anchor.finished && state.expects_holder();
+    let is_expected = anchor.finished && state.pools_with_holder().next().is_some();
     (had_holder || is_expected) && !anchor.tags.contains_key(RELEASED_TAG)
 }
 

@@ -35,6 +35,7 @@ pub(crate) struct Spec {
     pub(crate) groups: BTreeMap<String, DesiredGroup>,
     /// The rollout settings of all worker pools, also of empty ones.
     pub(crate) rollouts: BTreeMap<String, Rollout>,
+    pub(crate) pools_with_holder: BTreeSet<String>,
     pub(crate) node_generations: BTreeMap<String, u32>,
     pub(crate) ca_generation: u32,
     pub(crate) image: Option<String>,
@@ -119,6 +120,7 @@ impl Spec {
                 .filter(|nodes| nodes.values().any(DesiredNode::is_control_plane))?,
             groups: desired_groups(model)?,
             rollouts: model.pools().map(rollout).collect::<Option<_>>()?,
+            pools_with_holder: model.pools_with_holder().map(str::to_owned).collect(),
             node_generations,
             ca_generation: number(&model.ca_generation, 0)?,
             image: optional(&model.image)?,
