@@ -101,27 +101,57 @@ impl Change<'_> {
         // After a failed apply, the cluster is at neither revision.
         let before = (self.before).filter(|before| live_commit(live) == Some(&*before.commit));
         let Some(before) = before else {
-            let is_removed = |id: &Id| !stays(id, live.get(id), &after.objects);
+            let folder = Index::of(&after.objects);
+            let is_removed = |id: &Id| !stays(id, live.get(id), &folder);
             return applied.into_iter().filter(is_removed).collect();
         };
         // Comparing two readings of the folder cancels out what they both miss, such as the objects
         // of a remote base. An object whose live name is unknown can be any that nothing explains.
-        let gone = before.objects.difference(&after.objects);
-        let (named, unnamed): (Vec<&Defined>, Vec<&Defined>) =
-            gone.partition(|object| applied.iter().any(|id| object.is(id)));
+        let (known, gone) = (
+            Index::of(&before.objects),
+            before.objects.difference(&after.objects),
+        );
+        let gone: Vec<&Defined> = gone.collect();
+        let index = Index::of(gone.iter().copied());
+        let named: BTreeSet<&Defined> = applied.iter().flat_map(|id| index.entries(id)).collect();
+        let unnamed = gone.iter().filter(|object| !named.contains(*object));
+        let unnamed_kinds: BTreeSet<&str> = unnamed.map(|object| object.kind.as_str()).collect();
         let is_removed = |id: &Id| {
-            let may_be = |object: &&Defined| object.kind.is_empty() || object.kind == id.kind;
-            named.iter().any(|object| object.is(id))
-                || unnamed.iter().any(may_be) && !before.objects.iter().any(|object| object.is(id))
+            let may_be_unnamed = unnamed_kinds.contains("") || unnamed_kinds.contains(&*id.kind);
+            index.entries(id).next().is_some()
+                || may_be_unnamed && known.entries(id).next().is_none()
         };
         applied.into_iter().filter(is_removed).collect()
     }
 }
 
+/// The objects of a folder, by their names and namespaces.
+struct Index<'a>(BTreeMap<String, Vec<&'a Defined>>);
+
+impl<'a> Index<'a> {
+    fn of(objects: impl IntoIterator<Item = &'a Defined>) -> Self {
+        let mut index = BTreeMap::<String, Vec<&Defined>>::new();
+        for object in objects {
+            // A kind without namespaces ignores the one in its manifest.
+            let namespaces = BTreeSet::from(["", object.namespace.as_deref().unwrap_or_default()]);
+            for namespace in namespaces {
+                let key = format!("{}/{namespace}/{}", object.kind, object.name);
+                index.entry(key).or_default().push(object);
+            }
+        }
+        Self(index)
+    }
+
+    /// Returns the entries that are known to be a live object.
+    fn entries(&self, id: &Id) -> impl Iterator<Item = &'a Defined> + use<'a, '_> {
+        let key = format!("{}/{}", id.kind, id.key());
+        self.0.get(&key).into_iter().flatten().copied()
+    }
+}
+
 /// Returns whether a folder is known to have a live object as it is.
-fn stays(id: &Id, object: Option<&Object>, folder: &BTreeSet<Defined>) -> bool {
-    let entries = folder.iter();
-    let entries = entries.filter(|entry| entry.is(id) && entry.patches.is_none());
+fn stays(id: &Id, object: Option<&Object>, folder: &Index<'_>) -> bool {
+    let entries = folder.entries(id).filter(|entry| entry.patches.is_none());
     let entries: Vec<_> = entries.map(|entry| entry.spec.clone()).collect();
     let Some(Object { spec, .. }) = object else {
         return !entries.is_empty();
