@@ -12,10 +12,9 @@ use crate::harness::assertions;
 use crate::harness::configuration::Configuration;
 use crate::harness::world::World;
 
-/// No resource calls these. The test of the home DigitalOcean checks the first four.
-const NOT_CALLED: [&str; 6] = [
+/// This test's resources do not call these. The test of the home DigitalOcean checks the first three.
+const NOT_CALLED: [&str; 5] = [
     "POST /v2/domains",
-    "GET /v2/spaces/keys",
     "POST /v2/spaces/keys",
     "DELETE /v2/spaces/keys/{access_key}",
     "POST /v2/volumes",

@@ -33,6 +33,15 @@ pub trait HomeApi: Send + Sync {
     /// Copies a Terraform state into the folder `history` of its bucket, if the state exists.
     async fn copy_state(&self, bucket: &str, key: &str) -> Result<()>;
 
+    /// Stores a secret of an environment unless it exists, and returns the stored value. Returns
+    /// `None` if something else has its name.
+    async fn keep_secret(
+        &self,
+        environment: &str,
+        name: &str,
+        value: &str,
+    ) -> Result<Option<Zeroizing<String>>>;
+
     /// Lists the account's keys for buckets.
     async fn bucket_keys(&self) -> Result<Vec<BucketKey>>;
 

@@ -18,7 +18,7 @@ use crate::api::CACHED;
 use crate::client::DigitalOcean;
 use crate::load_balancer::Balancer;
 use crate::region::dns::{path, records_named};
-use crate::states;
+use crate::{secret_store, states};
 
 const KEYS: &str = "/v2/spaces/keys";
 /// The lowest TTL that DigitalOcean allows. After a failover, clients use the old address for this
@@ -99,6 +99,15 @@ impl HomeApi for DigitalOcean {
 
     async fn copy_state(&self, bucket: &str, key: &str) -> Result<()> {
         states::copy(&self.spaces.bucket(bucket), key).await
+    }
+
+    async fn keep_secret(
+        &self,
+        environment: &str,
+        name: &str,
+        value: &str,
+    ) -> Result<Option<Zeroizing<String>>> {
+        secret_store::keep(self, environment, name, value).await
     }
 
     async fn bucket_keys(&self) -> Result<Vec<BucketKey>> {

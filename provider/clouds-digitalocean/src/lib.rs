@@ -23,6 +23,7 @@ mod naming;
 mod private_buckets;
 mod quotas;
 mod region;
+mod secret_store;
 mod states;
 mod tags;
 

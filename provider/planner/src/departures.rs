@@ -169,7 +169,8 @@ impl<'a> View<'a> {
             return BTreeMap::new();
         };
         let may_name_pool = |hold: &Result<Hold, String>| {
-            hold.as_ref().map_or(true, |hold| hold.pools.contains(&pool))
+            hold.as_ref()
+                .map_or(true, |hold| hold.pools.contains(&pool))
         };
         if self.observed.pools_with_holder.contains(&pool)
             && !holds.holders.values().any(may_name_pool)

@@ -4,6 +4,7 @@
 
 #[path = "../../terraform_tree/hashicorp/mod.rs"]
 mod hashicorp;
+mod keys;
 pub(crate) mod live;
 mod pipeline;
 mod platform;

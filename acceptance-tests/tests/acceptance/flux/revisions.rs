@@ -15,17 +15,17 @@ const SHOP_PASSWORD: &str = "the-password-of-the-shop";
 const SHOP_LAYER: &str = "clusters/a/shop.yaml";
 
 /// A cluster, and a repository with the app `shop`, which has a volume.
-struct Fleet {
-    world: World,
-    workspace: Workspace,
-    live: Live,
+pub(super) struct Fleet {
+    pub(super) world: World,
+    pub(super) workspace: Workspace,
+    pub(super) live: Live,
     checkout: Checkout,
     manifests: String,
 }
 
 impl Fleet {
     /// Commits the repository, but pushes and applies nothing.
-    async fn start(kind: Kind) -> Self {
+    pub(super) async fn start(kind: Kind) -> Self {
         let world = World::start().await;
         let live = Live::start(&world.cidr(), "dev-local").await;
         let mut workspace = world.workspace(kind, &world.two_nodes(""));
@@ -72,7 +72,7 @@ spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
         fleet
     }
 
-    fn configure(&self, value: &str, extra: &str) {
+    pub(super) fn configure(&self, value: &str, extra: &str) {
         let (url, manifests) = (&self.checkout.url, &self.manifests);
         let hcl = format!(
             r#"variable "git_password" {{ ephemeral = true }}
@@ -94,25 +94,25 @@ spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
     }
 
     /// Commits and pushes a file, and returns the commit.
-    fn merge(&self, file: &str, text: &str) -> String {
+    pub(super) fn merge(&self, file: &str, text: &str) -> String {
         self.checkout.write(file, text);
         let commit = self.checkout.commit("apps clusters");
         self.checkout.push();
         commit
     }
 
-    async fn plan(&self) -> Outcome {
+    pub(super) async fn plan(&self) -> Outcome {
         self.workspace.plan().await.unwrap()
     }
 
-    async fn apply(&self) -> Outcome {
+    pub(super) async fn apply(&self) -> Outcome {
         let outcome = self.workspace.apply().await.unwrap();
         let output = outcome.stdout.clone() + &outcome.stderr;
         assert_free_of("the log", output.as_bytes(), &[GIT_PASSWORD, SHOP_PASSWORD]);
         outcome
     }
 
-    async fn value(&self, namespace: &str, name: &str) -> String {
+    pub(super) async fn value(&self, namespace: &str, name: &str) -> String {
         let command = format!("-n {namespace} get configmap {name} -o jsonpath={{.data.VALUE}}");
         self.live.kubectl(&command).await
     }

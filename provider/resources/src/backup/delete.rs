@@ -5,6 +5,7 @@ use tf_provider::{ApplyContext, Diagnostic, Diagnostics, path};
 
 use super::BackupResource;
 use super::kept;
+use super::keys;
 use super::model::BackupModel;
 use super::plan::check_protection;
 use super::state::{member_id, replacement_key};
@@ -45,6 +46,9 @@ pub(super) async fn delete(
         .filter(|anchor| anchor.is_owned_by(&ownership_id.0))
     else {
         tracing::info!(backup = %id, "the backup store is already deleted, or another state has adopted it");
+        if anchor.is_none() {
+            keys::revoke(cloud, &id.name).await.map_err(failed)?;
+        }
         return Ok(());
     };
     deletion_protection::check_tag(anchor)?;
@@ -52,7 +56,9 @@ pub(super) async fn delete(
         Err(clouds::Error::NotEmpty { .. }) if keeps => kept::mark(cloud, anchor, true).await,
         result => result,
     };
-    Ok(result.map_err(failed)?)
+    result.map_err(failed)?;
+    // Not earlier: after a refusal, the cluster must still be able to write its backups.
+    Ok(keys::revoke(cloud, &id.name).await.map_err(failed)?)
 }
 
 fn delete_error(summary: &str, error: &clouds::Error, force: bool) -> Diagnostic {

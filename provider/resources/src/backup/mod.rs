@@ -14,6 +14,7 @@ mod data_source;
 mod delete;
 mod import;
 mod kept;
+pub(crate) mod keys;
 mod model;
 mod plan;
 mod read;

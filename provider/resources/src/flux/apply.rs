@@ -5,12 +5,17 @@ use std::collections::BTreeSet;
 use serde_json::json;
 use tf_provider::{ApplyContext, Diagnostic, Diagnostics, Resource, path};
 
+use super::bucket_keys::Key;
 use super::cluster::{Cluster, Patience};
 use super::data_loss::{self, Change};
+use super::generated::{self, Generated};
+use super::initial_values::Missing;
 use super::model::{FluxModel, Private, Revision};
-use super::object::{CONFIG_MAP, DEPLOYMENT, FLUX_NAMESPACE, GIT_SOURCE, Id, Objects, ROOT};
+use super::object::{
+    CONFIG_MAP, DEPLOYMENT, FLUX_NAMESPACE, GIT_SOURCE, Id, Objects, ROOT, SECRET,
+};
 use super::read::UNFINISHED;
-use super::sync::{self, ROLLOUT, Target};
+use super::sync::{self, DECRYPTION_KEY, ROLLOUT, Target};
 use super::validators::SecretValues;
 use super::{install, readiness, secrets, wait};
 use crate::provider_data::ProviderData;
@@ -51,6 +56,8 @@ where
         };
         change.check(&live)?;
         self.check_secrets(&cluster, plan, &obsolete).await?;
+        let initial_values = Missing::observe(&cluster, plan).await?;
+        initial_values.check(&cluster.name, self.prior)?;
         let sha256 = plan.manifests_sha256.require("manifests_sha256")?;
         let installation = if install::is_needed(&live, sha256) {
             install::download(plan.manifests_url.require("manifests_url")?, sha256).await?
@@ -71,7 +78,8 @@ where
             cluster.apply(object).await?;
         }
         let failed_before = begin_rollout(&cluster, &live).await?;
-        secrets::write(&cluster, given).await?;
+        self.write_secrets(&cluster, plan, given).await?;
+        initial_values.write(&cluster).await?;
         cluster.apply(&sync.settings()).await?;
         let credentials = secrets::id(ROOT);
         let has_credentials = !obsolete.contains(&credentials.key())
@@ -82,9 +90,7 @@ where
         wait::until_ready(&cluster, &failed_before, self.cx.deadline_after_waits()).await?;
 
         // The old revision may have used them until now.
-        for key in &obsolete {
-            secrets::remove(&cluster, &secrets::id(key)).await?;
-        }
+        remove_secrets(&cluster, plan, &obsolete).await?;
         for source in sync.obsolete_sources(&live) {
             cluster.delete(GIT_SOURCE, source).await?;
         }
@@ -95,6 +101,23 @@ where
             secrets: &(&self.private.secrets - &obsolete) | &secrets::keys(given),
             revision: self.revision,
         })
+    }
+
+    async fn write_secrets(
+        &self,
+        cluster: &Cluster,
+        plan: &FluxModel,
+        given: &SecretValues,
+    ) -> Result<(), Diagnostic> {
+        let provider = &self.cx.provider_data;
+        secrets::write(cluster, given).await?;
+        for warning in generated::write(provider, cluster, plan).await? {
+            self.cx.warn(warning);
+        }
+        for key in Key::observe_all(provider, cluster, plan).await? {
+            key.write(cluster).await?;
+        }
+        Ok(())
     }
 
     /// Returns the Secrets to delete. Only a new version deletes any, so that an apply in which a
@@ -167,6 +190,25 @@ where
         }
         Ok(())
     }
+}
+
+/// Deletes Secrets of `secrets_wo`. Those that must exist, or that have generated keys too, only
+/// lose the given values.
+async fn remove_secrets(
+    cluster: &Cluster,
+    plan: &FluxModel,
+    obsolete: &BTreeSet<String>,
+) -> Result<(), Diagnostic> {
+    let generated = Generated::all(plan).into_iter().map(|secret| secret.id);
+    let kept: BTreeSet<Id> = generated.chain([secrets::id(DECRYPTION_KEY)]).collect();
+    for id in obsolete.iter().map(|key| secrets::id(key)) {
+        if kept.contains(&id) {
+            secrets::empty(cluster, &id).await?;
+        } else {
+            cluster.delete(SECRET, &id).await?;
+        }
+    }
+    Ok(())
 }
 
 /// Marks the cluster as unfinished, and returns the objects that failed before. After a failed

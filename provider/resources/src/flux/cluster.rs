@@ -106,7 +106,23 @@ impl Cluster {
     }
 
     pub(super) async fn apply(&self, object: &Json) -> Result<(), Diagnostic> {
-        self.send(|| self.client.apply_object(MANAGER, object))
+        self.apply_as(MANAGER, object).await
+    }
+
+    pub(super) async fn apply_as(&self, manager: &str, object: &Json) -> Result<(), Diagnostic> {
+        self.send(|| self.client.apply_object(manager, object))
+            .await
+    }
+
+    /// Sends a merge patch.
+    pub(super) async fn patch(
+        &self,
+        kind: Kind<'_>,
+        id: &Id,
+        patch: &Json,
+    ) -> Result<(), Diagnostic> {
+        let place = (id.namespace.as_str(), id.name.as_str());
+        self.send(|| self.client.patch_object(kind, place, MANAGER, patch))
             .await
     }
 

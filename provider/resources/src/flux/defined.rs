@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use talos::yaml::{self, Node, Value};
 
-use super::object::{Id, ROOT};
+use super::object::ROOT;
 
 /// The fields of `spec` that make Flux replace all that a Kustomization or a HelmRelease has applied.
 const IDENTITY: [&str; 8] = [
@@ -160,10 +160,11 @@ impl Defined {
         }
     }
 
-    /// Returns whether the live object with this ID is known to be this one.
-    pub(super) fn is(&self, id: &Id) -> bool {
-        (self.kind == id.kind && self.name == id.name)
-            && (id.namespace.is_empty() || self.namespace.as_ref() == Some(&id.namespace))
+    /// Returns whether a variable can make it another object. A component may select a role.
+    pub(super) fn has_variable_identity(&self) -> bool {
+        let spec = self.spec.iter().filter(|(key, _)| *key != "components");
+        let mut texts = spec.map(|(_, value)| value).chain(&self.namespace);
+        self.name.contains("${") || texts.any(|text| text.contains("${"))
     }
 
     /// Applies the namespace, the prefix and the suffix of a kustomization.

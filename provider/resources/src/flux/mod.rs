@@ -6,18 +6,21 @@
 //! | --- | --- |
 //! | `model`, `validators` | the schema, and checks of single attributes |
 //! | `plan`, `apply`, `read` | the operations |
-//! | `install`, `secrets`, `wait` | the parts of an apply |
+//! | `install`, `secrets`, `generated`, `bucket_keys`, `initial_values`, `wait` | the parts of an apply |
 //! | `readiness`, `data_loss` | the decisions, without I/O |
 //! | `git`, `folder`, `defined` | the revision in the user's checkout, and what its folder defines |
 //! | `sync` | the objects that the configuration asks for |
 //! | `cluster`, `object` | the cluster's API, and the objects that it returns |
 
 mod apply;
+mod bucket_keys;
 mod cluster;
 mod data_loss;
 mod defined;
 mod folder;
+mod generated;
 mod git;
+mod initial_values;
 mod install;
 mod model;
 mod object;
@@ -45,6 +48,7 @@ pub(crate) struct FluxResource;
 
 impl Resource for FluxResource {
     const NAME: &'static str = "flux";
+    const SCHEMA_VERSION: i64 = 1;
     const RESUMES_CREATE: bool = true;
     const TIMEOUTS: DefaultTimeouts = DefaultTimeouts {
         create: Duration::from_mins(45),
@@ -57,6 +61,15 @@ impl Resource for FluxResource {
     type Model = FluxModel;
     type Private = Private;
     type PlannedPrivate = Option<Revision>;
+
+    /// Version 1 only adds optional attributes, which are null in older states.
+    fn upgrade(
+        &self,
+        version: i64,
+        state: serde_json::Map<String, serde_json::Value>,
+    ) -> Result<Option<serde_json::Map<String, serde_json::Value>>, Diagnostics> {
+        Ok((version == 0).then_some(state))
+    }
 
     fn validate(&self, config: &FluxModel, diagnostics: &mut Diagnostics) {
         plan::validate(config, diagnostics);
@@ -133,11 +146,14 @@ impl Resource for FluxResource {
     /// Uninstalls nothing: without its Kustomizations, Flux would delete the apps and their data.
     fn delete(
         &self,
-        _cx: &ApplyContext<Self>,
+        cx: &ApplyContext<Self>,
         _private: Option<Private>,
         _revision: Option<Revision>,
-        _prior: FluxModel,
+        prior: FluxModel,
     ) -> impl Future<Output = Result<(), Diagnostics>> {
+        if let Some(warning) = generated::remainder(&prior) {
+            cx.warn(warning);
+        }
         ready(Ok(()))
     }
 }

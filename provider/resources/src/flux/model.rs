@@ -51,6 +51,15 @@ pub(crate) struct FluxModel {
     /// with that reason.
     #[attr(optional)]
     pub(super) fixed_values: Value<BTreeMap<String, Value<String>>>,
+    /// Keys of the ConfigMap `cluster-state` in `flux-system`, such as the role of a region. An
+    /// apply sets each key once, and never changes or restores it.
+    #[attr(optional, validate = validators::keys)]
+    pub(super) initial_values: Value<BTreeMap<String, Value<String>>>,
+    /// Whether Flux replaces each `${KEY}` in the folder itself with its value from `values` or
+    /// `cluster-state`. Write `$${KEY}` to leave a variable to a Kustomization in the folder.
+    /// Defaults to `false`.
+    #[attr(optional)]
+    pub(super) substitute: Value<bool>,
     /// Secrets by `NAMESPACE/NAME`, or by their name in `flux-system`, each with its keys and values.
     /// They are in no state and no plan. Flux decrypts the folder with the Secret `sops-age`. Null
     /// keeps the Secrets that exist.
@@ -60,6 +69,15 @@ pub(crate) struct FluxModel {
     /// have removed.
     #[attr(optional)]
     pub(super) secrets_wo_version: Value<i64>,
+    /// Secrets that are generated once for the environment, named as in `secrets_wo`. Each key is
+    /// `random` for 32 bytes in Base64, `ed25519` for a private key, or `ca_certificate` and
+    /// `ca_key` for a CA. They are in no state and no plan, and are never replaced.
+    #[attr(optional, validate = validators::generated)]
+    pub(super) generated_secrets: Value<SecretValues>,
+    /// Cloud and region that keep the originals of `generated_secrets`, such as `aws/us-east-1`. Use
+    /// the same value for all clusters of the environment.
+    #[attr(optional, validate = validators::secret_store)]
+    pub(super) secret_store: Value<String>,
     /// Volume claims that the new revision may delete with their data, as `NAMESPACE/NAME`. An
     /// entry only counts in the apply that adds it.
     #[attr(optional)]
@@ -79,8 +97,37 @@ pub(crate) struct FluxModel {
     #[attr(computed, stable)]
     pub(super) drift: Value<Vec<Value<String>>>,
 
+    /// A Secret with an access key for a backup store. Only supported on DigitalOcean, whose pods
+    /// cannot assume a role.
+    #[block(validate = distinct_keys)]
+    pub(super) bucket_key: Value<Vec<BucketKey>>,
     #[block]
     pub(super) timeouts: Value<Timeouts>,
+}
+
+/// A Secret with an access key for a backup store.
+#[derive(Model, Clone, Debug, PartialEq)]
+pub(crate) struct BucketKey {
+    /// The Secret, named as in `secrets_wo`. It gets the keys `id` and `secret`, and `credentials`
+    /// with FoundationDB's file of blob credentials.
+    #[attr(required, validate = validators::secret_name)]
+    pub(super) secret: Value<String>,
+    /// `id` of the `inferadb_fdb_backup` that the key can write to. Give each to only one cluster.
+    #[attr(required, validate = validators::store_with_keys)]
+    pub(super) backup_id: Value<String>,
+    /// IDs of further backup stores that the key can read, once they exist.
+    #[attr(optional, validate = validators::stores_with_keys)]
+    pub(super) readable_backup_ids: Value<Set<String>>,
+}
+
+/// Two blocks would take turns in writing a Secret, or in revoking a store's key.
+fn distinct_keys(blocks: &[BucketKey]) -> Result<(), String> {
+    let secrets = blocks.iter().filter_map(|block| block.secret.as_str());
+    let stores = blocks.iter().filter_map(|block| block.backup_id.as_str());
+    match validators::repeated(secrets.chain(stores)) {
+        Some(name) => Err(format!("Two blocks have `{name}`. Remove one.")),
+        None => Ok(()),
+    }
 }
 
 impl FluxModel {

@@ -9,6 +9,8 @@ use talos::kubernetes::Kind;
 
 /// The resource's user in the audit log, and the manager of the fields that it applies.
 pub(super) const MANAGER: &str = "inferadb-flux";
+/// The manager of generated values, so that they can share a Secret with those of `secrets_wo`.
+pub(super) const KEYS_MANAGER: &str = "inferadb-flux-keys";
 pub(super) const FLUX_NAMESPACE: &str = "flux-system";
 /// The name of the root Kustomization, of the source that follows the branch, and of the Secret
 /// with Git's credentials.

@@ -6,14 +6,15 @@ use super::cluster::{Cluster, Patience};
 use super::data_loss::{self, Change};
 use super::defined::normal;
 use super::folder::{Folder, SETTINGS};
-use super::git;
 use super::model::{FluxModel, Private, Revision};
 use super::read::UNFINISHED;
 use super::sync::Target;
+use super::{generated, git};
 use crate::provider_data::ProviderData;
 use crate::values::{string_set, strings};
 
 pub(super) fn validate(config: &FluxModel, diagnostics: &mut Diagnostics) {
+    generated::validate(config, diagnostics);
     let (Some(fixed), false) = (config.fixed_values.known(), config.values.is_unknown()) else {
         return;
     };
@@ -115,6 +116,7 @@ async fn plan_revision(
     let found = tokio::task::spawn_blocking(find).await;
     let found = found.map_err(|error| Diagnostic::error(error.to_string()).bug())??;
     check_folder(&found.folder, plan)?;
+    check_variables(&found.revision, plan)?;
     if found.awaits_merge {
         cx.warn(Diagnostic::warning("The revision is not merged yet").detail(format!(
             "Flux only accepts commits of `{branch}`. Merge {} before you apply. After a squash \
@@ -152,6 +154,25 @@ fn check_folder(folder: &Folder, plan: &FluxModel) -> Result<(), Diagnostics> {
         })
     });
     errors.collect::<Diagnostics>().into_result()
+}
+
+/// Refuses a variable with which a new value, and not a revision, would make Flux delete objects.
+fn check_variables(revision: &Revision, plan: &FluxModel) -> Result<(), Diagnostic> {
+    let mut objects = revision.objects.iter();
+    let Some(object) = objects.find(|object| object.has_variable_identity()) else {
+        return Ok(());
+    };
+    if plan.substitute.known() != Some(&true) {
+        return Ok(());
+    }
+    let summary = format!(
+        "A variable decides what the {} `{}` is",
+        object.kind, object.name
+    );
+    Err(Diagnostic::error(summary).at(path!("substitute")).detail(
+        "Its name, namespace, path or source has a variable. With another value, Flux would delete \
+         the object and its data, and no plan could tell. Write the value into the folder.",
+    ))
 }
 
 /// The apply repeats this check, so a plan without the cluster's secrets only has to say so.

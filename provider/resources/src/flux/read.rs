@@ -4,8 +4,11 @@ use provider_requests::ProblemKind;
 use serde_json::Value as Json;
 use tf_provider::{Diagnostic, Diagnostics, ReadContext};
 
+use super::bucket_keys::Key;
 use super::cluster::{Cluster, Patience};
 use super::folder::SETTINGS;
+use super::generated::Generated;
+use super::initial_values::Missing;
 use super::model::{FluxModel, Private};
 use super::object::{DEPLOYMENT, FLUX_NAMESPACE, GIT_SOURCE, KUSTOMIZATION, ROOT};
 use super::sync::{DECRYPTION_KEY, ROLLOUT, Target};
@@ -25,7 +28,7 @@ pub(super) async fn read(
     let id = state.cluster_id.require("cluster_id")?;
     let drift = async {
         let cluster = Cluster::open(&cx.provider_data, id, Patience::Once).await?;
-        Ok::<_, Diagnostics>(drift(&cluster, private, &state).await?)
+        Ok::<_, Diagnostics>(drift(&cx.provider_data, &cluster, private, &state).await?)
     };
     let errors = match drift.await {
         Ok(drift) => {
@@ -54,6 +57,7 @@ pub(super) async fn read(
 }
 
 async fn drift(
+    provider: &ProviderData,
     cluster: &Cluster,
     private: Option<&Private>,
     state: &FluxModel,
@@ -91,13 +95,26 @@ async fn drift(
             drift.push(message);
         }
     }
+    drift.extend(Missing::observe(cluster, state).await?.drift());
+    for secret in Generated::all(state) {
+        if !secret.is_complete(cluster).await? {
+            drift.push(format!("The {} lacks generated keys.", secret.id));
+        }
+    }
+    let keys = Key::observe_all(provider, cluster, state).await?;
+    drift.extend(keys.iter().filter_map(Key::drift));
     Ok(drift)
 }
 
 /// Returns whether `live` has all fields of `wanted`. The API server adds defaults.
 fn includes(live: &Json, wanted: &Json) -> bool {
-    match wanted.as_object() {
-        Some(fields) => (fields.iter()).all(|(key, value)| includes(&live[key], value)),
-        None => live == wanted,
+    match wanted {
+        Json::Object(fields) => (fields.iter()).all(|(key, value)| includes(&live[key], value)),
+        Json::Array(items) => (0..)
+            .zip(items)
+            .all(|(index, item): (usize, _)| includes(&live[index], item)),
+        // Flux leaves out a field that is false.
+        Json::Bool(false) => *live != true,
+        _ => live == wanted,
     }
 }

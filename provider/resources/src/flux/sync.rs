@@ -27,6 +27,9 @@ pub(super) const DECRYPTION_KEY: &str = "sops-age";
 /// The ConfigMap that exists from the first change of an apply until its revision is ready.
 pub(super) const ROLLOUT: &str = "terraform-rollout";
 
+/// The ConfigMap of `initial_values`.
+pub(super) const STATE: &str = "cluster-state";
+
 /// What the configuration asks Flux to sync.
 pub(super) struct Target<'a> {
     url: &'a str,
@@ -35,6 +38,8 @@ pub(super) struct Target<'a> {
     /// `None` follows the branch.
     pub(super) commit: Option<&'a str>,
     pub(super) values: BTreeMap<String, String>,
+    substitutes: bool,
+    has_state: bool,
 }
 
 pub(super) fn root_id() -> Id {
@@ -51,6 +56,16 @@ pub(super) fn manifest(kind: Kind<'_>, name: &str, field: &str, content: &Json) 
     })
 }
 
+/// Returns a ConfigMap whose changes make Flux substitute again.
+pub(super) fn watched(name: &str, data: &Json) -> Json {
+    let mut config_map = manifest(CONFIG_MAP, name, "data", data);
+    // The folder can share this ConfigMap. Flux must not delete it when the folder stops to.
+    config_map["metadata"]["annotations"] =
+        json!({"kustomize.toolkit.fluxcd.io/prune": "disabled"});
+    config_map["metadata"]["labels"] = json!({"reconcile.fluxcd.io/watch": "Enabled"});
+    config_map
+}
+
 /// Returns the commit from which the live root Kustomization syncs, unless it follows a branch.
 pub(super) fn live_commit(live: &Objects) -> Option<&str> {
     let source = live.get(&live.get(&root_id())?.source()?)?;
@@ -65,16 +80,13 @@ impl<'a> Target<'a> {
             path: normal(model.path.require("path")?),
             commit: model.revision.as_str(),
             values: string_map(&model.values).ok_or_else(|| unknown_at_apply("values"))?,
+            substitutes: model.substitute.known() == Some(&true),
+            has_state: (model.initial_values.known()).is_some_and(|values| !values.is_empty()),
         })
     }
 
     pub(super) fn settings(&self) -> Json {
-        let mut settings = manifest(CONFIG_MAP, folder::SETTINGS, "data", &json!(self.values));
-        // The folder can share this ConfigMap. Flux must not delete it when the folder stops to.
-        settings["metadata"]["annotations"] =
-            json!({"kustomize.toolkit.fluxcd.io/prune": "disabled"});
-        settings["metadata"]["labels"] = json!({"reconcile.fluxcd.io/watch": "Enabled"});
-        settings
+        watched(folder::SETTINGS, &json!(self.values))
     }
 
     /// Returns the name of the source that the root Kustomization reads.
@@ -129,7 +141,7 @@ impl<'a> Target<'a> {
             let reference = json!({"branch": self.branch, "commit": commit});
             objects.push(source(&*name, "1h0m0s", reference));
         }
-        let root = json!({
+        let mut root = json!({
             "path": format!("./{}", self.path),
             "sourceRef": {"kind": GIT_SOURCE.name, "name": name},
             "prune": true,
@@ -137,6 +149,13 @@ impl<'a> Target<'a> {
             "retryInterval": "30s",
             "decryption": {"provider": "sops", "secretRef": {"name": DECRYPTION_KEY}},
         });
+        if self.substitutes {
+            // Without its state, a cluster keeps what it has, and substitutes no empty role.
+            let sources = [(folder::SETTINGS, false), (STATE, !self.has_state)].map(
+                |(name, optional)| json!({"kind": CONFIG_MAP.name, "name": name, "optional": optional}),
+            );
+            root["postBuild"] = json!({"substituteFrom": sources});
+        }
         objects.push((KUSTOMIZATION, ROOT, root));
         let objects = objects.into_iter().map(|(kind, name, spec)| {
             (Id::of_flux(kind, name), manifest(kind, name, "spec", &spec))

@@ -1,9 +1,12 @@
 //! Checks of single attributes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use clouds::ProviderType;
 use talos::download::Download;
-use tf_provider::Value;
+use tf_provider::{Set, Value};
+
+use crate::ids::{self, MemberId};
 
 pub(super) type SecretValues = BTreeMap<String, Value<BTreeMap<String, Value<String>>>>;
 
@@ -62,24 +65,77 @@ pub(super) fn keys(values: &BTreeMap<String, Value<String>>) -> Result<(), Strin
     }
 }
 
-pub(super) fn secrets(secrets: &SecretValues) -> Result<(), String> {
+pub(super) fn secret_name(name: &str) -> Result<(), String> {
     let is_name = |name: &str| {
         let is_edge = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit();
         name.starts_with(is_edge)
             && name.ends_with(is_edge)
             && name.chars().all(|c| is_edge(c) || "-.".contains(c))
     };
+    if name.splitn(2, '/').all(is_name) {
+        return Ok(());
+    }
+    Err(format!(
+        "`{name}` is not the name of a Secret. Write `NAME` or `NAMESPACE/NAME`, with lower-case \
+         letters, digits and `-`."
+    ))
+}
+
+pub(super) fn secrets(secrets: &SecretValues) -> Result<(), String> {
     for (name, values) in secrets {
-        if !name.splitn(2, '/').all(is_name) {
-            return Err(format!(
-                "`{name}` is not the name of a Secret. Write `NAME` or `NAMESPACE/NAME`, with \
-                 lower-case letters, digits and `-`."
-            ));
-        }
+        secret_name(name)?;
         let values = values.known().map_or(Ok(()), keys);
         values.map_err(|problem| format!("In the Secret `{name}`: {problem}"))?;
     }
     Ok(())
+}
+
+pub(super) fn generated(all: &SecretValues) -> Result<(), String> {
+    secrets(all)?;
+    for (name, kinds) in all {
+        for (key, kind) in kinds.known().into_iter().flatten() {
+            let kind = kind.as_str().map(str::parse::<generated_keys::Kind>);
+            kind.transpose().map_err(|advice| {
+                format!("`{key}` of the Secret `{name}` has no kind. {advice}")
+            })?;
+        }
+    }
+    match repeated(all.keys().filter_map(|key| key.rsplit('/').next())) {
+        Some(name) => Err(format!(
+            "Two Secrets have the name `{name}`, and would get the same keys. Rename one."
+        )),
+        None => Ok(()),
+    }
+}
+
+pub(super) fn secret_store(text: &str) -> Result<(), String> {
+    match ids::cloud_region(text)?.provider_type {
+        ProviderType::Aws | ProviderType::DigitalOcean | ProviderType::Gcp => Ok(()),
+        ProviderType::Docker | ProviderType::Metal => Err(format!(
+            "`{text}` cannot keep secrets. Use a region of `aws`, `digitalocean` or `gcp`."
+        )),
+    }
+}
+
+pub(super) fn store_with_keys(id: &str) -> Result<(), String> {
+    let store = MemberId::parse(id).map_err(|error| error.to_string())?;
+    if store.region.cloud_region.provider_type == ProviderType::DigitalOcean {
+        return Ok(());
+    }
+    Err(format!(
+        "`{id}` is not on DigitalOcean. On other clouds, give the pods a role."
+    ))
+}
+
+pub(super) fn stores_with_keys(ids: &Set<String>) -> Result<(), String> {
+    let mut known = ids.iter().filter_map(Value::as_str);
+    known.try_for_each(store_with_keys)
+}
+
+/// Returns the first text that occurs twice.
+pub(super) fn repeated<'a>(mut texts: impl Iterator<Item = &'a str>) -> Option<&'a str> {
+    let mut seen = BTreeSet::new();
+    texts.find(|text| !seen.insert(*text))
 }
 
 pub(super) fn download(url: &str) -> Result<(), String> {

@@ -99,7 +99,10 @@ impl Comparison<'_> {
     fn pools_with_holder(&self) -> BTreeSet<String> {
         let earlier = self.prior.iter().flat_map(|prior| &prior.pools_with_holder);
         let removed = earlier.filter(|pool| !self.spec.rollouts.contains_key(*pool));
-        removed.chain(&self.spec.pools_with_holder).cloned().collect()
+        removed
+            .chain(&self.spec.pools_with_holder)
+            .cloned()
+            .collect()
     }
 
     /// Returns the number of lost voters if no member returns a member list.

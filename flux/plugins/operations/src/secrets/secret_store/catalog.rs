@@ -1,17 +1,10 @@
 //! The keys of the store, and where their values come from. The table in `flux/README.md` lists who
 //! reads them.
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
+use generated_keys::Kind;
 use inferadb_terminal::error::{Error, Result};
-use rcgen::{
-    BasicConstraints, CertificateParams, DistinguishedName, DnType, IsCa, KeyPair, KeyUsagePurpose,
-};
-use time::{Duration, OffsetDateTime};
-use zeroize::Zeroizing;
 
 use super::values::Properties;
-use crate::output::secret::Secret;
 
 /// A key of the store.
 #[derive(Debug)]
@@ -94,67 +87,18 @@ pub static SECRETS: &[Entry] = &[
 
 /// Returns new values for the generated properties of a key.
 pub fn generate(key: &str) -> Result<Properties> {
-    let properties = match key {
-        "foundationdb-ca" => {
-            let (certificate, key) =
-                authority().map_err(|error| Error::new(format!("cannot create a CA: {error}")))?;
-            vec![("certificate", certificate), ("key", key)]
-        }
-        "engine" => vec![("private_key", signing_key())],
-        "control" => vec![
-            ("private_key", signing_key()),
-            (
-                "master_key",
-                STANDARD.encode(random_key().as_slice()).into(),
-            ),
-        ],
-        _ => Vec::new(),
+    let kinds: &[(&str, Kind)] = match key {
+        "foundationdb-ca" => &[("certificate", Kind::CaCertificate), ("key", Kind::CaKey)],
+        "engine" => &[("private_key", Kind::Ed25519)],
+        "control" => &[("private_key", Kind::Ed25519), ("master_key", Kind::Random)],
+        _ => &[],
     };
-    Ok(properties
-        .into_iter()
-        .map(|(name, value)| (name.to_owned(), value))
+    let values = generated_keys::generate(key, kinds.iter().copied())
+        .map_err(|error| Error::new(format!("cannot generate `{key}`: {error}")))?;
+    let values = values.into_iter();
+    Ok(values
+        .map(|(name, value)| (name, value.as_str().to_owned().into()))
         .collect())
-}
-
-fn random_key() -> Zeroizing<[u8; 32]> {
-    Zeroizing::new(rand::random())
-}
-
-/// Returns an Ed25519 key as OpenSSL writes it (RFC 8410, section 10.3). rcgen writes version 2 of
-/// PKCS #8, which not every parser reads.
-fn signing_key() -> Secret {
-    const HEADER: [u8; 16] = [
-        0x30, 0x2e, 0x02, 0x01, 0x00, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x04, 0x22, 0x04,
-        0x20,
-    ];
-    let der = Zeroizing::new([HEADER.as_slice(), random_key().as_slice()].concat());
-    let text = Zeroizing::new(STANDARD.encode(der.as_slice()));
-    format!(
-        "-----BEGIN PRIVATE KEY-----\n{}\n-----END PRIVATE KEY-----\n",
-        text.as_str()
-    )
-    .into()
-}
-
-/// Returns a certificate for ten years, and its key. Each has its own name, so that two can be
-/// trusted during a rotation.
-fn authority() -> std::result::Result<(Secret, Secret), rcgen::Error> {
-    let key = KeyPair::generate()?;
-    let now = OffsetDateTime::now_utc();
-    let mut params = CertificateParams::default();
-    params.distinguished_name = DistinguishedName::new();
-    params.distinguished_name.push(
-        DnType::CommonName,
-        format!("foundationdb-ca-{:08x}", rand::random::<u32>()),
-    );
-    params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
-    params.key_usages = vec![KeyUsagePurpose::KeyCertSign];
-    params.not_before = now - Duration::hours(1);
-    params.not_after = now + Duration::days(3650);
-    Ok((
-        params.self_signed(&key)?.pem().into(),
-        key.serialize_pem().into(),
-    ))
 }
 
 #[cfg(test)]
@@ -176,16 +120,6 @@ mod tests {
                 entry.key
             );
         }
-    }
-
-    #[test]
-    fn signing_keys_are_ed25519() {
-        assert_eq!(
-            KeyPair::from_pem(signing_key().expose())
-                .unwrap()
-                .algorithm(),
-            &rcgen::PKCS_ED25519
-        );
     }
 
     #[test]
