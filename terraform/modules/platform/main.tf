@@ -3,12 +3,30 @@ locals {
   is_on_digitalocean = var.cloud == "digitalocean"
   environment        = provider::inferadb::parse_id(module.region.id).environment
 
-  # The gateway's own name. The hosts of apps are in the folder. Only AWS gives a load balancer a name. Elsewhere, sslip.io
-  # resolves a name to the address in it.
-  gateway_name = regex("^(?P<record>[^.]+)\\.(?P<zone>.+)$", (
-    var.cloud == "aws" ? lower(module.region.ingress_address) :
-    local.is_on_cloud ? "${replace(module.region.ingress_address, ".", "-")}.sslip.io" : "api.localhost"
-  ))
+  has_backups       = contains(["production", "staging"], var.profile)
+  has_database      = contains(var.components, "foundationdb")
+  has_database_pool = local.has_database && local.has_backups
+  postgres_apps     = [for name, app in var.apps : name if lookup(app, "postgres", false)]
+
+  regions       = merge(var.regions, { (var.name) = { service_cidr = var.service_cidr, backup_region = var.backup_region } })
+  active_region = coalesce(var.active_region, var.name)
+  api_cidrs     = local.has_backups ? concat(var.admin_cidrs, [var.cidr_block]) : var.admin_cidrs
+
+  # With the annotation, the provider takes no node away before the database has installed its hold.
+  worker_pools = merge(var.worker_pools, {
+    for name, pool in var.worker_pools : name => merge(pool, {
+      annotations = merge(try(pool.annotations, null), { "inferadb.com/hold" = "database" })
+    }) if name == "database" && local.has_database_pool
+  })
+
+  # On Docker, the cluster generates its own.
+  generated_secrets = merge(
+    local.is_on_cloud && local.has_database ? { "secret-store/foundationdb-ca" = { certificate = "ca_certificate", key = "ca_key" } } : {},
+    local.is_on_cloud && contains(var.components, "inferadb") ? {
+      "secret-store/control" = tomap({ private_key = "ed25519", master_key = "random" })
+      "secret-store/engine"  = tomap({ private_key = "ed25519" })
+    } : {},
+  )
 
   control_plane_keys = [
     # BEGIN control_plane, which `make docs` derives from the provider
@@ -42,28 +60,6 @@ locals {
     "zones",
     # END worker_pool
   ]
-
-  # The folder has the other keys of `cluster-settings`. It repeats these two, so the plan fails if it was written for another
-  # profile or cloud.
-  of_folder = {
-    PROFILE       = var.profile
-    PROVIDER_TYPE = var.cloud
-  }
-
-  of_region = {
-    ACCOUNT_ID           = local.is_on_cloud ? module.region.account_id : ""
-    ALLOWED_CLIENT_CIDRS = jsonencode(coalesce(var.allowed_client_cidrs, [var.cidr_block, var.pod_cidr]))
-    CLUSTER_NAME         = module.cluster.name
-    DEV_REGISTRY_ADDRESS = local.is_on_cloud ? "" : cidrhost(var.cidr_block, -6)
-    DNS_RECORD           = local.gateway_name.record
-    DNS_ZONE             = local.gateway_name.zone
-    ENVIRONMENT          = local.environment
-    FLEET_CLUSTERS       = jsonencode([{ cluster = module.cluster.name }])
-    POD_CIDR             = var.pod_cidr
-    PROVIDER_REGION      = module.region.provider_region
-    REGION               = var.name
-    SECRET_STORE         = local.is_on_cloud ? local.environment : "local"
-  }
 }
 
 module "patches" {
@@ -95,8 +91,8 @@ module "cluster" {
   pod_cidr                     = var.pod_cidr
   service_cidr                 = var.service_cidr
   ingress                      = true
-  kubernetes_api_allowed_cidrs = var.admin_cidrs
-  talos_api_allowed_cidrs      = var.admin_cidrs
+  kubernetes_api_allowed_cidrs = local.api_cidrs
+  talos_api_allowed_cidrs      = local.api_cidrs
 
   talos_version      = var.talos_version
   kubernetes_version = var.kubernetes_version
@@ -104,7 +100,10 @@ module "cluster" {
   control_plane = merge(var.control_plane, {
     config_patches = concat(module.patches.control_plane, try(var.control_plane.config_patches, []))
   })
-  worker_pools = var.worker_pools
+  worker_pools = local.worker_pools
+
+  # CloudNativePG moves a primary, and with it this budget, once its node is cordoned.
+  unchecked_disruption_budgets = [for name in local.postgres_apps : "${name}/postgres-primary"]
 
   # DigitalOcean does not encrypt the disks of Droplets, and a running cluster cannot add that.
   disk_encryption     = local.is_on_digitalocean ? true : null
@@ -129,14 +128,33 @@ resource "inferadb_flux" "this" {
   manifests_url    = try(var.flux.manifests_url, null)
   manifests_sha256 = try(var.flux.manifests_sha256, null)
 
-  values = merge(local.of_folder, local.of_region)
-  fixed_values = {
-    PROFILE = "Each profile has its own nodes, policies and storage. Create another environment instead."
-  }
+  values         = merge(local.of_folder, local.of_region, local.of_backups, local.of_database)
+  initial_values = local.role
+  substitute     = true
+  fixed_values = merge(
+    {
+      PROFILE                = "Each profile has its own nodes, policies and storage. Create another environment instead."
+      PROVISIONED_COMPONENTS = "A running region cannot gain or lose the database or InferaDB. Create another environment instead."
+    },
+    local.has_backups ? { BACKUP_REGION = "The backups cannot move to another region." } : {},
+    local.has_database_pool ? { FDB_REDUNDANCY_MODE = "A database keeps its redundancy. Restore a backup into another environment instead." } : {},
+  )
 
   secrets_wo         = var.secrets
   secrets_wo_version = var.secrets_version
+  generated_secrets  = local.generated_secrets
+  secret_store       = length(local.generated_secrets) == 0 ? null : "${var.cloud}/${coalesce(var.secrets_region, module.region.provider_region)}"
   accept_data_loss   = var.accept_data_loss
+
+  dynamic "bucket_key" {
+    for_each = local.buckets
+
+    content {
+      secret              = "secret-store/bucket-${var.name}-${bucket_key.key == "fdb-backup" ? "backup" : bucket_key.key}"
+      backup_id           = module.bucket[bucket_key.key].id
+      readable_backup_ids = lookup(local.readable_buckets, bucket_key.key, null)
+    }
+  }
 
   timeouts {
     create = try(var.flux.timeout, null)

@@ -33,3 +33,8 @@ output "workload_identity" {
     oidc_provider_arn = module.cluster.oidc_provider_id
   }
 }
+
+output "buckets" {
+  description = "Names of the buckets with backups, by what they contain."
+  value       = { for suffix, bucket in module.bucket : suffix => bucket.bucket }
+}

@@ -6,6 +6,35 @@ variable "name" {
 variable "profile" {
   description = "`dev`, `trial`, `staging` or `production`. It selects the Talos patches, and must be the profile of the folder in `flux.path`. It cannot change later."
   type        = string
+
+  validation {
+    condition     = var.cloud == "digitalocean" || !contains(["production", "staging"], var.profile)
+    error_message = "The module only gives `staging` and `production` their backups on DigitalOcean. On other clouds, use `flux inferadb init`."
+  }
+}
+
+variable "components" {
+  description = "`foundationdb` and `inferadb`, if the folder has them. They get their keys, their bucket and a hold on their nodes. It cannot change later."
+  type        = set(string)
+  default     = []
+  nullable    = false
+
+  validation {
+    condition     = contains(["", "foundationdb", "foundationdb,inferadb"], join(",", var.components))
+    error_message = "`components` must be empty, `[\"foundationdb\"]` or `[\"foundationdb\", \"inferadb\"]`. The folder alone selects the other components."
+  }
+}
+
+variable "accepted_bugs" {
+  description = "The known bugs of InferaDB's images that you accept. On a cloud, InferaDB needs all of them."
+  type        = set(string)
+  default     = []
+  nullable    = false
+
+  validation {
+    condition     = var.cloud == "docker" || !contains(var.components, "inferadb") || var.accepted_bugs == toset(["allows-revoked-access", "denies-granted-access"])
+    error_message = "InferaDB's images give wrong answers, and let each client in `allowed_client_cidrs` act as any user. Read `docs/deploy/images.md` first. Then set `accepted_bugs = [\"denies-granted-access\", \"allows-revoked-access\"]`."
+  }
 }
 
 variable "cloud" {
@@ -76,6 +105,24 @@ variable "allowed_client_cidrs" {
   }
 }
 
+variable "domain" {
+  description = "DNS zone of the environment, in the same account. You create its records. Required for `staging` and `production`."
+  type        = string
+  default     = null
+
+  validation {
+    condition     = var.domain != null || !contains(["production", "staging"], var.profile)
+    error_message = "Set `domain` to a DNS zone of this account. The certificates need it."
+  }
+}
+
+variable "dns_record" {
+  description = "InferaDB's name in `domain`."
+  type        = string
+  default     = "api"
+  nullable    = false
+}
+
 variable "talos_version" {
   description = "Talos version, such as `v1.14.1`. A change upgrades the nodes in place."
   type        = string
@@ -108,6 +155,118 @@ variable "worker_pools" {
   validation {
     condition     = try(alltrue([for name in keys(var.worker_pools) : length(setsubtract(keys(var.worker_pools[name]), local.worker_pool_keys)) == 0]), false)
     error_message = "`worker_pools` must map each name to an object with some of the keys `${join("`, `", sort(local.worker_pool_keys))}`."
+  }
+}
+
+variable "apps" {
+  description = "The apps of the folder by name, as in `{ shop = { postgres = true }, blog = {} }`. In `staging` and `production`, each gets a bucket for its volumes, and with `postgres` one for its database."
+  type        = map(map(bool))
+  default     = {}
+  nullable    = false
+
+  validation {
+    condition     = alltrue([for app in var.apps : length(setsubtract(keys(app), ["postgres"])) == 0])
+    error_message = "An entry of `apps` only takes the key `postgres`."
+  }
+}
+
+variable "database" {
+  description = "FoundationDB's `redundancy` and `volume_size` in `staging` and `production`. It runs on the worker pool `database`."
+  type        = object({ redundancy = string, volume_size = string })
+  default     = null
+
+  validation {
+    condition     = (var.database != null) == (contains(var.components, "foundationdb") && contains(["production", "staging"], var.profile))
+    error_message = "Set `database` for `foundationdb` in `staging` and `production`, such as `{ redundancy = \"double\", volume_size = \"64Gi\" }`. Otherwise, leave it out."
+  }
+
+  validation {
+    condition     = var.database == null || can(regex("^[1-9][0-9]*Gi$", var.database.volume_size))
+    error_message = "`volume_size` must be a number of gibibytes, such as `64Gi`."
+  }
+
+  validation {
+    condition     = var.database == null || try(var.worker_pools.database.count >= { double = 3, triple = 5 }[var.database.redundancy], false)
+    error_message = "`redundancy` must be `double` with a `count` of at least 3 in the worker pool `database`, or `triple` with at least 5."
+  }
+}
+
+variable "backup" {
+  description = "FoundationDB's backups: `restorable_days` (30), `snapshot_seconds` (86400), and the `noncurrent_days` (30) for which the bucket keeps a deleted object."
+  type        = map(number)
+  default     = {}
+  nullable    = false
+
+  validation {
+    condition     = alltrue([for key, value in var.backup : contains(["noncurrent_days", "restorable_days", "snapshot_seconds"], key) && try(value >= 1 && floor(value) == value, false)])
+    error_message = "`backup` only takes whole, positive numbers for `noncurrent_days`, `restorable_days` and `snapshot_seconds`."
+  }
+}
+
+variable "backup_region" {
+  description = "The cloud's region for the backups, in another city than the cluster, such as `sfo3`. Required for `staging` and `production`. It cannot change later."
+  type        = string
+  default     = null
+
+  validation {
+    condition     = !contains(["production", "staging"], var.profile) || try(substr(var.backup_region, 0, 3) != substr(coalesce(var.region, var.name), 0, 3), false)
+    error_message = "Set `backup_region` to a region in another city. Otherwise, the backups would be lost with the cluster."
+  }
+}
+
+variable "secret_recipients" {
+  description = "Public age keys of the people who can decrypt the snapshots of etcd. Required for `staging` and `production`."
+  type        = list(string)
+  default     = []
+  nullable    = false
+
+  validation {
+    condition     = length(var.secret_recipients) > 0 || !contains(["production", "staging"], var.profile)
+    error_message = "Set `secret_recipients`. `age-keygen` creates a key, and prints its public part."
+  }
+
+  validation {
+    condition     = alltrue([for key in var.secret_recipients : can(regex("^age1[a-z0-9]{58}$", key))])
+    error_message = "A public age key starts with `age1`, and has 62 characters."
+  }
+}
+
+variable "regions" {
+  description = "The regions that share one database, by name. Pass the same map to each. They need distinct CIDR blocks."
+  type        = map(object({ service_cidr = string, backup_region = string }))
+  default     = {}
+  nullable    = false
+
+  validation {
+    condition     = length(distinct([for region in var.regions : region.service_cidr])) == length(var.regions)
+    error_message = "Each of `regions` needs a `service_cidr` of its own, because a standby connects to the Services of the active region."
+  }
+
+  validation {
+    condition     = length(var.regions) == 0 || try(var.regions[var.name].service_cidr == var.service_cidr && var.regions[var.name].backup_region == var.backup_region, false)
+    error_message = "`regions` must have this region, with its `service_cidr` and its `backup_region`."
+  }
+}
+
+variable "active_region" {
+  description = "The one of `regions` whose database accepts writes. It only decides the role of a new cluster: no apply changes the role of a running one. Required with several `regions`."
+  type        = string
+  default     = null
+
+  validation {
+    condition     = var.active_region == null ? length(var.regions) <= 1 : contains(concat(keys(var.regions), [var.name]), var.active_region)
+    error_message = "Set `active_region` to one of `regions`."
+  }
+}
+
+variable "secrets_region" {
+  description = "The cloud's region that keeps the generated keys of the environment. Defaults to `region`. Required with several `regions`."
+  type        = string
+  default     = null
+
+  validation {
+    condition     = var.secrets_region != null || length(var.regions) <= 1
+    error_message = "Set `secrets_region` to the cloud's region of the environment's first cluster, so that all regions get the same keys."
   }
 }
 

@@ -7,6 +7,8 @@ use std::time::Duration;
 use acceptance_macros::acceptance;
 use ipnet::Ipv4Net;
 use sandbox::ledger::Matcher;
+use serde_json::json;
+use tempfile::TempDir;
 use terraform_driver::workspace::Install;
 use terraform_driver::{Kind, Workspace};
 use test_support::folders::{copy, copy_except, files_below};
@@ -49,64 +51,146 @@ async fn one_apply_deploys_on_aws(kind: Kind) {
     deploy(&world, workspace, "trial-on-aws").await;
 }
 
-/// Applies the root module with this name, checks the cluster, and destroys it.
-async fn deploy(world: &World, mut workspace: Workspace, name: &str) {
-    let live = Live::start(&world.cidr(), "trial-nyc1").await;
+const CONTROLLER_TOKEN: &str = "dop_the_token_of_the_controllers";
+const RECIPIENT: &str = "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p";
+const BUGS: &str = r#"["denies-granted-access", "allows-revoked-access"] #"#;
+
+/// A user's repository with a copy of the example, and the release that it names.
+struct Example {
+    workspace: Workspace,
+    own: Checkout,
+    _release: (Checkout, TempDir),
+}
+
+impl Example {
+    /// Makes the root module with this name that of the workspace.
+    async fn copy(world: &World, mut workspace: Workspace, name: &str) -> Self {
+        let folder = tempfile::tempdir().unwrap();
+        let release = Checkout::new(folder.path().to_owned(), false);
+        let is_excluded = |name: &str| ["plugins", "clusters", ".terraform"].contains(&name);
+        for part in ["flux", "terraform/modules", "terraform/talos"] {
+            let target = release.path.join(part);
+            copy_except(&repository().join(part), &target, is_excluded);
+        }
+        let commit = release.commit(".");
+        release.push();
+
+        workspace.allow(Duration::from_mins(30));
+        let own = Checkout::new(workspace.path(), true);
+        let example = repository().join("examples/platform");
+        for part in ["apps", "flux"] {
+            copy(&example.join(part), &own.path.join(part));
+        }
+        let root = fs::read_to_string(example.join(format!("terraform/{name}/main.tf"))).unwrap();
+        assert!(root.lines().count() <= 60);
+        let path = format!("path = \"flux/clusters/{name}\"");
+        let flux = format!("{{\n{path}\ntimeout = \"20m\"\n{}\n}}", manifests());
+        let first = if root.contains("for_each") {
+            half(world, 0)
+        } else {
+            world.cidr()
+        };
+        let root = (root.replace("10.60.0.0/16", &first))
+            .replace("203.0.113.7/32", "127.0.0.0/8")
+            .replace("AGE_RECIPIENT", RECIPIENT)
+            .replace(&format!("{{ {path} }}"), &flux);
+        own.write("main.tf", &root);
+        for file in (["main.tf", "flux"].iter()).flat_map(|part| files_below(&own.path.join(part)))
+        {
+            let text = fs::read_to_string(&file).unwrap();
+            let text = (text.replace("REPOSITORY\n", &format!("{}\n", release.url)))
+                .replace("git::REPOSITORY", &format!("git::{}", release.url))
+                .replace("COMMIT", &commit)
+                .replace("GIT_URL", &own.url);
+            fs::write(file, text).unwrap();
+        }
+        own.commit("apps flux");
+        own.push();
+        let secrets = json!({
+            "git_token": GIT_PASSWORD,
+            "controller_token": CONTROLLER_TOKEN,
+            "dns_token": CONTROLLER_TOKEN,
+            "webhook_url": WEBHOOK,
+            "in_cluster": {
+                "flux-system": {"username": "git", "password": GIT_PASSWORD},
+                "secret-store/control": {"smtp_host": "a", "smtp_username": "b", "smtp_password": WEBHOOK},
+                "secret-store/dns": {"token": CONTROLLER_TOKEN},
+                "secret-store/fdb-dr": {"tailscale_client_secret": WEBHOOK},
+                "secret-store/tailscale": {"client_id": "a", "client_secret": WEBHOOK},
+                "secret-store/webhook": {"url": WEBHOOK},
+            },
+        });
+        workspace.set("TF_VAR_secrets", secrets.to_string());
+        assert_eq!(workspace.run(&["get"]).await.unwrap().code, Some(0));
+        Self {
+            workspace,
+            own,
+            _release: (release, folder),
+        }
+    }
+
+    fn edit(&self, old: &str, new: &str) {
+        let root = fs::read_to_string(self.own.path.join("main.tf")).unwrap();
+        assert!(root.contains(old), "{old}");
+        self.own.write("main.tf", &root.replace(old, new));
+    }
+
+    async fn accept_bugs(&self) {
+        let refused = self.workspace.plan().await.unwrap().fails();
+        refused.says(&["act as any user"]);
+        self.edit("[] #", BUGS);
+    }
+
+    /// Applies, and checks that this was complete, and has left no secret behind.
+    async fn apply(&self) {
+        let applied = self.workspace.apply().await.unwrap().succeeds();
+        let state = fs::read_to_string(self.own.path.join("terraform.tfstate")).unwrap();
+        let secrets = [GIT_PASSWORD, WEBHOOK, CONTROLLER_TOKEN, PRIVATE_KEY];
+        let both = state + &applied.stdout;
+        assert_free_of("the state or the log", both.as_bytes(), &secrets);
+        self.workspace.plan().await.unwrap().is_empty_plan();
+    }
+}
+
+/// Returns one half of the simulated cloud's network.
+fn half(world: &World, index: usize) -> String {
+    let network: Ipv4Net = world.cidr().parse().unwrap();
+    let mut halves = network.subnets(network.prefix_len() + 1).unwrap();
+    halves.nth(index).unwrap().to_string()
+}
+
+/// Returns the real API server of the cluster in a network, with the nodes of `like`.
+async fn start_cluster(network: &str, like: &str) -> Live {
+    let live = Live::start(network, like).await;
     // The provider writes this Secret to the simulated API server.
     live.kubectl("-n kube-system create secret generic digitalocean --from-literal=access-token=a")
         .await;
-    let folder = tempfile::tempdir().unwrap();
-    let release = Checkout::new(folder.path().to_owned(), false);
-    let is_excluded = |name: &str| ["plugins", "clusters", ".terraform"].contains(&name);
-    for part in ["flux", "terraform/modules", "terraform/talos"] {
-        copy_except(
-            &repository().join(part),
-            &release.path.join(part),
-            is_excluded,
-        );
-    }
-    let commit = release.commit(".");
-    release.push();
+    live
+}
 
-    workspace.allow(Duration::from_mins(30));
-    let own = Checkout::new(workspace.path(), true);
-    fs::remove_file(own.path.join("main.tf")).unwrap();
-    let example = repository().join("examples/platform");
-    for part in ["apps", "flux"] {
-        copy(&example.join(part), &own.path.join(part));
-    }
-    let root = fs::read_to_string(example.join(format!("terraform/{name}/main.tf"))).unwrap();
-    assert!(root.lines().count() <= 60);
-    let cluster = format!("flux/clusters/{name}");
-    let flux = format!(
-        "{{\npath = \"{cluster}\"\ntimeout = \"15m\"\n{}\n}}",
-        manifests()
-    );
-    let root = (root.replace("10.60.0.0/16", &world.cidr()))
-        .replace("203.0.113.7/32", "127.0.0.0/8")
-        .replace(&format!("{{ path = \"{cluster}\" }}"), &flux);
-    own.write("main.tf", &root);
-    for file in ["main.tf", "flux"]
-        .iter()
-        .flat_map(|part| files_below(&own.path.join(part)))
-    {
-        let text = fs::read_to_string(&file).unwrap();
-        let text = (text.replace("REPOSITORY\n", &format!("{}\n", release.url)))
-            .replace("git::REPOSITORY", &format!("git::{}", release.url))
-            .replace("COMMIT", &commit)
-            .replace("GIT_URL", &own.url);
-        fs::write(file, text).unwrap();
-    }
-    own.commit("apps flux");
-    own.push();
-    let token = "dop_the_token_of_the_controllers";
-    let secrets = serde_json::json!({"git_token": GIT_PASSWORD, "controller_token": token, "webhook_url": WEBHOOK});
-    workspace.set("TF_VAR_secrets", secrets.to_string());
+async fn is_available(live: &Live, namespace: &str, name: &str) -> bool {
+    let status = "jsonpath={.status.conditions[?(@.type=='Available')].status}";
+    let command = format!("-n {namespace} get deployment {name} -o {status}");
+    live.try_kubectl(&command).await == Ok("True".to_owned())
+}
 
-    assert_eq!(workspace.run(&["get"]).await.unwrap().code, Some(0));
-    let applied = workspace.apply().await.unwrap().succeeds();
-    let ready = "-n hello get deployment hello -o jsonpath={.status.conditions[?(@.type=='Available')].status}";
-    assert_eq!(live.kubectl(ready).await, "True");
+async fn secret(live: &Live, namespace: &str, name: &str) -> String {
+    let command = format!("-n {namespace} get secret {name} -o jsonpath={{.data}}");
+    live.kubectl(&command).await
+}
+
+/// Applies the root module with this name, checks the cluster, and destroys it.
+async fn deploy(world: &World, workspace: Workspace, name: &str) {
+    let like = if name == "production" {
+        "staging-nyc1"
+    } else {
+        "trial-nyc1"
+    };
+    let live = start_cluster(&world.cidr(), like).await;
+    let example = Example::copy(world, workspace, name).await;
+    let workspace = &example.workspace;
+    example.apply().await;
+    assert!(is_available(&live, "hello", "hello").await);
     live.kubectl("-n monitoring get secret webhook").await;
     let egress = "-n flux-system get networkpolicies -o jsonpath={..spec.egress}";
     assert_eq!(live.kubectl(egress).await, "");
@@ -119,14 +203,24 @@ async fn deploy(world: &World, mut workspace: Workspace, name: &str) {
             "{role}"
         );
     }
-    let state = fs::read_to_string(own.path.join("terraform.tfstate")).unwrap();
-    let secrets = [GIT_PASSWORD, WEBHOOK, token, PRIVATE_KEY];
-    assert_free_of(
-        "the state or the log",
-        (state + &applied.stdout).as_bytes(),
-        &secrets,
-    );
-    workspace.plan().await.unwrap().is_empty_plan();
+    if name == "production" {
+        let bucket = "-n hello get schedules -o jsonpath={..backend.s3.bucket}";
+        let bucket = live.kubectl(bucket).await;
+        let inventory = world.inventory().await;
+        assert!(
+            inventory
+                .of("bucket")
+                .iter()
+                .any(|other| other.name == bucket),
+            "{bucket}"
+        );
+        secret(&live, "hello", "volume-backups-key").await;
+        example.edit("{ hello = {} }", "{}");
+        (workspace.plan().await.unwrap().fails()).says(&["disagrees about `APP_NAMES`"]);
+        example.edit("= {}", "= { hello = {} }");
+        example.edit("  git_url", "  deletion_protection = false\n  git_url");
+        example.apply().await;
+    }
 
     // Flux, and not Terraform, owns the layers.
     live.kubectl("-n flux-system delete kustomization app-hello")
@@ -135,12 +229,109 @@ async fn deploy(world: &World, mut workspace: Workspace, name: &str) {
     live.kubectl("-n flux-system wait kustomization/app-hello --for=condition=Ready --timeout=5m")
         .await;
 
-    let root = fs::read_to_string(own.path.join("main.tf")).unwrap();
-    own.write("main.tf", &root.replace(&cluster, "flux/clusters/dev"));
+    let folder = format!("flux/clusters/{name}");
+    example.edit(&folder, "flux/clusters/dev");
     (workspace.plan().await.unwrap().fails()).says(&["disagrees about `PROVIDER_TYPE`"]);
-    own.write("main.tf", &root);
+    example.edit("flux/clusters/dev", &folder);
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
+}
+
+/// Applies a trial of InferaDB. Its keys must survive the cluster's copy, and the destroy.
+async fn deploy_inferadb(world: &World, workspace: Workspace, name: &str) {
+    let live = start_cluster(&world.cidr(), "trial-nyc1").await;
+    let example = Example::copy(world, workspace, name).await;
+    example.accept_bugs().await;
+    example.apply().await;
+    assert!(is_available(&live, "inferadb", "inferadb-control").await);
+    let keys = secret(&live, "secret-store", "control").await;
+    live.kubectl("-n secret-store delete secret control").await;
+    example.apply().await;
+    assert_eq!(secret(&live, "secret-store", "control").await, keys);
+    let destroyed = example.workspace.destroy().await.unwrap().succeeds();
+    destroyed.warns(&["The generated keys stay", "foundationdb-ca`"]);
+    assert_eq!(world.inventory().await.machines(), BTreeSet::new());
+}
+
+#[acceptance(
+    digitalocean,
+    slow,
+    needs = "flux-live, flux-installer, schemas, charts"
+)]
+async fn one_apply_deploys_production_with_backups(kind: Kind) {
+    let world = World::start().await;
+    deploy(&world, world.workspace(kind, &world.region()), "production").await;
+}
+
+#[acceptance(
+    digitalocean,
+    slow,
+    needs = "flux-live, flux-installer, schemas, charts"
+)]
+async fn one_apply_deploys_inferadb_on_digitalocean(kind: Kind) {
+    let world = World::start().await;
+    let workspace = world.workspace(kind, &world.region());
+    deploy_inferadb(&world, workspace, "inferadb-trial").await;
+}
+
+#[acceptance(gcp, slow, needs = "flux-live, flux-installer, schemas, charts")]
+async fn one_apply_deploys_inferadb_on_google_cloud(kind: Kind) {
+    let world = World::start().await;
+    let workspace = world.workspace(kind, &world.region());
+    deploy_inferadb(&world, workspace, "inferadb-trial-on-gcp").await;
+}
+
+#[acceptance(
+    aws,
+    slow,
+    needs = "flux-live, flux-installer, schemas, charts, terraform-provider-aws"
+)]
+async fn one_apply_deploys_inferadb_on_aws(kind: Kind) {
+    let world = World::start().await;
+    let aws = HashicorpProvider::start("aws", world.aws()).await;
+    let mut workspace = world.workspace(kind, &world.region());
+    workspace.set("TF_REATTACH_PROVIDERS", reattach([&aws], kind));
+    deploy_inferadb(&world, workspace, "inferadb-trial-on-aws").await;
+}
+
+#[acceptance(
+    digitalocean,
+    slow,
+    needs = "flux-live, flux-installer, schemas, charts"
+)]
+async fn one_apply_deploys_inferadb_with_a_standby(kind: Kind) {
+    let world = World::start().await;
+    let active = start_cluster(&half(&world, 0), "staging-nyc1").await;
+    let standby = start_cluster(&half(&world, 1), "staging-sfo1").await;
+    let workspace = world.workspace(kind, &world.region());
+    let example = Example::copy(&world, workspace, "inferadb-production").await;
+    example.edit("10.61.0.0/16", &half(&world, 1));
+    example.accept_bugs().await;
+    example.apply().await;
+    for (live, is_active) in [(&active, true), (&standby, false)] {
+        assert_eq!(
+            is_available(live, "inferadb", "inferadb-control").await,
+            is_active
+        );
+        assert_eq!(is_available(live, "fdb-dr", "dr-agent").await, !is_active);
+        secret(live, "inferadb", "backup-keys").await;
+    }
+    for name in ["control", "engine", "foundationdb-ca"] {
+        let first = secret(&active, "secret-store", name).await;
+        assert!(
+            first == secret(&standby, "secret-store", name).await,
+            "{name}"
+        );
+    }
+
+    // Only a failover changes a role, whatever the configuration says.
+    example.edit(
+        "active_region        = \"nyc1\"",
+        "active_region = \"sfo3\"",
+    );
+    example.apply().await;
+    assert!(is_available(&active, "inferadb", "inferadb-control").await);
+    assert!(!is_available(&standby, "inferadb", "inferadb-control").await);
 }
 
 fn copy_modules(workspace: &Workspace) {

@@ -181,7 +181,9 @@ async fn a_lost_cluster_that_expects_a_holder_must_be_given_up(kind: Kind) {
 async fn a_pool_that_expects_a_holder_loses_no_node_before_the_hold_exists(kind: Kind) {
     const MISSING: &[&str] = &["`db`: the pool has the annotation", "not installed yet"];
     let pool = |count: u32, annotations: &str| {
-        format!("worker_pool {{\nname = \"db\"\ncount = {count}\nmachine_type = \"small\"\n{annotations}}}\n")
+        format!(
+            "worker_pool {{\nname = \"db\"\ncount = {count}\nmachine_type = \"small\"\n{annotations}}}\n"
+        )
     };
     let held = "annotations = { \"inferadb.com/hold\" = \"store\" }\n";
     let cluster = Running::create(kind, |it| {

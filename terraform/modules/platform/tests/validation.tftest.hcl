@@ -73,3 +73,33 @@ run "refuses_existing_machines" {
   }
   expect_failures = [var.cloud]
 }
+
+run "refuses_inferadb_with_unaccepted_bugs" {
+  command = plan
+  variables {
+    components    = ["foundationdb", "inferadb"]
+    accepted_bugs = ["denies-granted-access"]
+  }
+  expect_failures = [var.accepted_bugs]
+}
+
+run "refuses_production_without_a_safe_place_for_backups" {
+  command = plan
+  variables {
+    profile       = "production"
+    backup_region = "nyc3"
+  }
+  expect_failures = [var.backup_region, var.domain, var.secret_recipients]
+}
+
+run "refuses_regions_that_would_each_be_active_with_their_own_keys" {
+  command = plan
+  variables {
+    backup_region = "sfo3"
+    regions = {
+      fra1 = { service_cidr = "10.220.0.0/16", backup_region = "ams3" }
+      nyc1 = { service_cidr = "10.96.0.0/12", backup_region = "sfo3" }
+    }
+  }
+  expect_failures = [var.active_region, var.secrets_region]
+}

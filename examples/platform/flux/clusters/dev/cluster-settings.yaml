@@ -47,5 +47,4 @@ data:
   GATE_URL: ""
   APP_REGISTRIES: "[]"
   APP_NAMES: "hello"
-  DATABASE_ROLE: "active"
-  HELD_IMAGES: ""
+  PROVISIONED_COMPONENTS: ""

@@ -47,6 +47,8 @@ spec:
     substituteFrom:
       - kind: ConfigMap
         name: cluster-settings
+      - kind: ConfigMap
+        name: cluster-state
 ---
 # The manifests of the app. Nothing depends on it.
 apiVersion: kustomize.toolkit.fluxcd.io/v1

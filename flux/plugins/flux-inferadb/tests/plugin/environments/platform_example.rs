@@ -21,6 +21,16 @@ const HOME_KEYS: [&str; 4] = [
     "GCP_IDENTITY_PROVIDER",
 ];
 
+const INFERADB: &str = "foundationdb,inferadb";
+const SETTINGS_SOURCE: &str = "      - kind: ConfigMap\n        name: cluster-settings\n";
+/// What the first region's folder spells out, and the variables for it.
+const VARIABLES: [(&str, &str); 4] = [
+    ("idb-000000004a17-production-nyc1", "${BUCKET_PREFIX}"),
+    (" sfo3.", " ${BACKUP_REGION}."),
+    ("api.example.com", "${DNS_RECORD}.${DNS_ZONE}"),
+    ("roles/active", "roles/${DATABASE_ROLE}"),
+];
+
 /// Returns policies that take the names of those in Flux' release.
 fn policies() -> String {
     let policies = ["allow-scraping", "allow-webhooks"].map(|name| {
@@ -43,17 +53,48 @@ spec:
         + &policies.join("---\n")
 }
 
-/// Returns the keys of `cluster-settings` that only the module sets.
-fn keys_of_module() -> Vec<String> {
-    let main = fs::read_to_string(repository().join("terraform/modules/platform/main.tf")).unwrap();
-    let (_, rest) = main.split_once("of_region = {").unwrap();
+/// Returns the keys of `cluster-settings` in one of the module's maps.
+fn keys_of_module(local: &str) -> Vec<String> {
+    let path = repository().join("terraform/modules/platform/values.tf");
+    let values = fs::read_to_string(path).unwrap();
+    let (_, rest) = values.split_once(&format!("  {local} = ")).unwrap();
     let (block, _) = rest.split_once("\n  }").unwrap();
     let keys = block.lines().filter_map(|line| line.split_once(" = "));
     keys.map(|(key, _)| key.trim().to_owned()).collect()
 }
 
+/// Returns the settings without the keys that the module sets.
+fn settings_for_module(text: &str, options: &str) -> String {
+    let components = if options.contains(INFERADB) {
+        INFERADB
+    } else {
+        ""
+    };
+    let has_backups = text.contains("BACKUP_COPIES_BUCKET");
+    let mut keys = keys_of_module("of_region");
+    keys.extend(HOME_KEYS.map(str::to_owned));
+    if has_backups {
+        keys.extend(keys_of_module("of_backups"));
+    }
+    if has_backups && !components.is_empty() {
+        keys.extend(keys_of_module("of_database"));
+    }
+    let is_of_module = |line: &&str| {
+        keys.iter()
+            .any(|key| line.starts_with(&format!("  {key}:")))
+    };
+    let lines = text
+        .split_inclusive('\n')
+        .filter(|line| !is_of_module(line));
+    format!(
+        "# The module `platform` adds the keys that depend on the region.\n{}  \
+         PROVISIONED_COMPONENTS: \"{components}\"\n",
+        lines.collect::<String>()
+    )
+}
+
 /// Returns a file of a cluster's folder as the module needs it, or nothing.
-fn for_module(name: &str, text: &str) -> Option<String> {
+fn for_module(name: &str, text: &str, options: &str) -> Option<String> {
     let is_of_plugin = ["cluster.yaml", "kustomization.yaml", "secrets.yaml"].contains(&name);
     if is_of_plugin || name.contains('/') {
         return None;
@@ -63,11 +104,17 @@ fn for_module(name: &str, text: &str) -> Option<String> {
     let documents: Vec<&str> = documents
         .filter(|document| !document.contains("\n  name: secret-hello\n"))
         .collect();
-    let mut text = documents.join("---\n");
+    // Flux substitutes the module's values in the folder itself.
+    let mut text = documents.join("---\n").replace("${", "$${");
+    for (value, variable) in VARIABLES {
+        text = text.replace(value, variable);
+    }
+    let state = SETTINGS_SOURCE.replace("cluster-settings", "cluster-state");
+    text = text.replace(SETTINGS_SOURCE, &format!("{SETTINGS_SOURCE}{state}"));
     for home in ["aws", "digitalocean", "gcp"] {
         text = text
             .replace(&format!("    - ../../homes/{home}/app\n"), "")
-            .replace(&format!("homes/{home}/"), "common/local-secrets/");
+            .replace(&format!("homes/{home}/con"), "common/local-secrets/con");
     }
     text = text
         .replace(", { name: secret-hello }", "")
@@ -83,26 +130,13 @@ fn for_module(name: &str, text: &str) -> Option<String> {
         );
     assert!(!text.contains("dns-checked"), "only the plugin sets that");
     if name == "cluster-settings.yaml" {
-        let mut keys = keys_of_module();
-        keys.extend(HOME_KEYS.map(str::to_owned));
-        let is_of_region = |line: &&str| {
-            keys.iter()
-                .any(|key| line.starts_with(&format!("  {key}:")))
-        };
-        text = text
-            .split_inclusive('\n')
-            .filter(|line| !is_of_region(line))
-            .collect();
-        text.insert_str(
-            0,
-            "# The module `platform` adds the keys that depend on the region.\n",
-        );
-        text += "  DATABASE_ROLE: \"active\"\n  HELD_IMAGES: \"\"\n";
+        text = settings_for_module(&text, options);
     }
     Some(text)
 }
 
-/// Returns the files of an environment with the app `hello`, by their paths in the example.
+/// Returns the files of an environment by their paths in the example. Without InferaDB, it has the
+/// app `hello`.
 fn generate(
     folder_name: &str,
     cluster: &str,
@@ -110,19 +144,25 @@ fn generate(
     host: &str,
 ) -> BTreeMap<String, String> {
     let (environment, _region) = cluster.split_once('-').unwrap();
+    let environment = environment.replace("prod", "production");
     let user = User::new();
     let release = user.release();
     user.init(&format!("{environment} --set release={release} {options}"));
-    let image = "ghcr.io/stefanprodan/podinfo:6.9.0";
-    user.succeeds(&format!(
-        "create app hello --image {image} --port 9898 --host {host}"
-    ));
+    if !options.contains(INFERADB) {
+        let image = "ghcr.io/stefanprodan/podinfo:6.9.0";
+        user.succeeds(&format!(
+            "create app hello --image {image} --port 9898 --host {host}"
+        ));
+    } else if environment == "production" {
+        user.init("production --region sfo3");
+    }
 
     let mut files = user.files();
     let mut folder: BTreeMap<String, String> = (files.iter())
         .filter_map(|(path, text)| {
             let name = path.strip_prefix(&format!("flux/clusters/{cluster}/"))?;
-            Some((name.to_owned(), for_module(name, text)?))
+            let name = name.trim_prefix("role/active/");
+            Some((name.to_owned(), for_module(name, text, options)?))
         })
         .collect();
     folder.insert("flux-policies.yaml".to_owned(), policies());
@@ -154,25 +194,48 @@ fn generate(
 #[test]
 fn the_platform_example_is_up_to_date() {
     let team = "--digitalocean-team 00000000-4a17-4e24-8b7c-20ca6c9fc25b";
-    let digitalocean = format!("digitalocean {team} --secret-recipients {}", PEOPLE[0]);
+    let digitalocean = format!(
+        "digitalocean {team} --secret-recipients {}",
+        PEOPLE.join(",")
+    );
+    let aws = "aws --account 123456789012 --email ops@example.com";
+    let gcp =
+        "gcp --gcp-project acme-trial --gcp-project-number 123456789012 --email ops@example.com";
+    let inferadb = format!("policies,rate-limits,{INFERADB} --image-repository ghcr.io/example");
+    let production = format!("{digitalocean} --domain example.com");
+    let mut folders = vec![
+        (
+            "production".to_owned(),
+            "prod-nyc1",
+            format!("{production} --components monitoring,canaries"),
+        ),
+        (
+            "inferadb-production".to_owned(),
+            "prod-nyc1",
+            format!(
+                "{production} --size small --image-signer https://github.com/example/sign \
+                 --components monitoring,canaries,tailscale,{inferadb}"
+            ),
+        ),
+    ];
+    for (suffix, cloud) in [("", &*digitalocean), ("-on-aws", aws), ("-on-gcp", gcp)] {
+        let options = format!("{cloud} --components monitoring");
+        let with_inferadb = format!("{options},{inferadb}");
+        folders.push((
+            format!("inferadb-trial{suffix}"),
+            "trial-nyc1",
+            with_inferadb,
+        ));
+        folders.push((format!("trial{suffix}"), "trial-nyc1", options));
+    }
     let mut expected = generate("dev", "dev-local", "--components", "hello.localhost");
-    for (folder, cloud) in [
-        ("trial", &*digitalocean),
-        (
-            "trial-on-aws",
-            "aws --account 123456789012 --email ops@example.com",
-        ),
-        (
-            "trial-on-gcp",
-            "gcp --gcp-project acme-trial --gcp-project-number 123456789012 --email ops@example.com",
-        ),
-    ] {
+    for (folder, cluster, options) in folders {
         let options = format!(
-            "--cloud {cloud} --components monitoring --set alerts.webhook=true --yes \
+            "--cloud {options} --set alerts.webhook=true --yes \
              --git-url https://git.example.com/deploy.git --admin-cidrs 203.0.113.7/32 \
-             --allowed-client-cidrs 0.0.0.0/0"
+             --allowed-client-cidrs 203.0.113.7/32"
         );
-        for (path, text) in generate(folder, "trial-nyc1", &options, "hello.example.com") {
+        for (path, text) in generate(&folder, cluster, &options, "hello.example.com") {
             // The app is the same on all clouds.
             expected.entry(path).or_insert(text);
         }

@@ -1,0 +1,32 @@
+# Observability, and the credentials for alerts and Tailscale. Nothing depends on it.
+apiVersion: kustomize.toolkit.fluxcd.io/v1
+kind: Kustomization
+metadata:
+  name: operations
+  namespace: flux-system
+  annotations:
+    kustomize.toolkit.fluxcd.io/prune: disabled # pruning it would delete everything it applies
+spec:
+  path: ./flux/infrastructure/trial/operations
+  components:
+    - ../../../optional/monitoring/operations
+    - ../../../optional/foundationdb/operations
+    - ../../../optional/inferadb/operations
+    - ../../../optional/alerts/operations
+    - ../../../optional/monitoring/with-cloud/operations
+    - ../../../optional/alerts/with-webhook/operations
+    - ../../../clouds/gcp/with-monitoring/operations
+  sourceRef: { kind: GitRepository, name: release }
+  dependsOn:
+    - name: configs
+  interval: 1h
+  retryInterval: 1m
+  timeout: 10m # that of its Helm releases
+  prune: true
+  wait: true
+  postBuild:
+    substituteFrom:
+      - kind: ConfigMap
+        name: cluster-settings
+      - kind: ConfigMap
+        name: cluster-state

@@ -1,0 +1,50 @@
+terraform {
+  required_providers {
+    inferadb = { source = "unpublished.invalid/inferadb-deploy/inferadb", version = "~> 0.1" }
+  }
+}
+
+provider "inferadb" {
+  environment = "trial"
+}
+
+variable "secrets" {
+  type      = object({ git_token = string, webhook_url = string })
+  ephemeral = true
+}
+
+module "platform" {
+  source = "git::REPOSITORY//terraform/modules/platform?ref=COMMIT"
+
+  name       = "nyc1"
+  profile    = "trial"
+  cloud      = "gcp"
+  cidr_block = "10.60.0.0/16"
+
+  components    = ["foundationdb", "inferadb"]
+  accepted_bugs = [] # the plan names them
+
+  admin_cidrs          = ["203.0.113.7/32"] # the address that you connect from
+  allowed_client_cidrs = ["203.0.113.7/32"]
+
+  talos_version      = "v1.14.1"
+  kubernetes_version = "1.36.8"
+  control_plane      = { count = 1, machine_type = "e2-medium" }
+  worker_pools       = { general = { count = 1, machine_type = "e2-standard-4" } }
+
+  git_url = "GIT_URL"
+  flux    = { path = "flux/clusters/inferadb-trial-on-gcp" }
+
+  secrets = {
+    "flux-system"          = { username = "git", password = var.secrets.git_token }
+    "secret-store/webhook" = { url = var.secrets.webhook_url }
+  }
+}
+
+output "cluster_id" {
+  value = module.platform.cluster_id
+}
+
+output "ingress_address" {
+  value = module.platform.ingress_address
+}
