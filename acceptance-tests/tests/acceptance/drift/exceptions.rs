@@ -1,4 +1,4 @@
-//! The changes that an apply does not repair, from the tables in the documentation.
+//! The changes that an apply does not repair, from the tables in `exceptions.txt`.
 
 use regex::Regex;
 use serde_json::Value as Json;
@@ -78,8 +78,7 @@ impl Exceptions {
             Cloud::Gcp => "### Google Cloud\n",
             _ => "### DigitalOcean\n",
         };
-        let page = std::fs::read_to_string(test_support::repository().join("docs/guides/drift.md"))
-            .unwrap();
+        let page = include_str!("exceptions.txt");
         let section = page
             .split_once(heading)
             .unwrap()

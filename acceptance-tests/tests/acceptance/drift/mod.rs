@@ -1,7 +1,7 @@
 //! Out-of-band changes: what a plan sees, what an apply repairs, and how many calls that takes.
 //!
 //! `fields` and `machines` test one rule each, with the `mutations` of a simulator's `objects`.
-//! The `exceptions` are the tables in docs/guides/drift.md.
+//! The `exceptions` are the tables in `exceptions.txt`.
 
 mod calls;
 mod deployment;
