@@ -68,15 +68,15 @@ test-database: ## Test backup, restore and failover on real FoundationDB servers
 	@$(XTASK) test --database $(TEST)
 
 test-operator: ## Test reboots, a restore, a resize and failovers between two clusters with FoundationDB's operator; needs root (PROGRAMS=folder, TEST=restore)
-	$(if $(PROGRAMS),,$(error Set PROGRAMS to the folder of docs/develop/testing-the-database.md))
+	$(if $(PROGRAMS),,$(error Set PROGRAMS to the folder of docs/develop/testing.md))
 	@$(XTASK) test --operator '$(abspath $(PROGRAMS))' $(TEST)
 
 test-postgres: ## Test the Django guide with CloudNativePG: a release, a drain, a lost node and a restore; needs root (PROGRAMS=folder)
-	$(if $(PROGRAMS),,$(error Set PROGRAMS to the folder of docs/develop/testing-postgres.md))
+	$(if $(PROGRAMS),,$(error Set PROGRAMS to the folder of docs/develop/testing.md))
 	@$(XTASK) test --postgres '$(abspath $(PROGRAMS))'
 
 test-volumes: ## Test the backups of volumes and etcd with K8up, restic and rclone; needs root (PROGRAMS=folder)
-	$(if $(PROGRAMS),,$(error Set PROGRAMS to the folder of docs/develop/testing-volumes.md))
+	$(if $(PROGRAMS),,$(error Set PROGRAMS to the folder of docs/develop/testing.md))
 	@$(XTASK) test --volumes '$(abspath $(PROGRAMS))'
 
 test-vms: ## Test encryption, a firewall, an upgrade and a rollback on real Talos in QEMU; needs root

@@ -1,4 +1,4 @@
-# Runs the commands for the database against FoundationDB's own packages: docs/develop/testing-the-database.md
+# Runs the commands for the database against FoundationDB's own packages: docs/develop/testing.md
 name: Database
 on:
   schedule:

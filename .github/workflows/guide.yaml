@@ -1,4 +1,4 @@
-# Follows "Run it on Docker" with the official images: docs/develop/testing-the-guide.md
+# Follows "Run it on Docker" with the official images: docs/develop/testing.md
 name: Guide
 on:
   push:

@@ -1,4 +1,4 @@
-# Runs the scenarios on `bootstrap dev`, with Talos and the published images: docs/develop/testing-with-traffic.md
+# Runs the scenarios on `bootstrap dev`, with Talos and the published images: docs/develop/testing.md
 name: Traffic
 on:
   schedule:

@@ -1,4 +1,4 @@
-# Runs the provider against Talos' official images in QEMU: docs/develop/testing-on-virtual-machines.md
+# Runs the provider against Talos' official images in QEMU: docs/develop/testing.md
 name: Virtual machines
 on:
   schedule:

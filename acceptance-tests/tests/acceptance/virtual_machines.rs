@@ -1,5 +1,5 @@
 //! Real Talos in QEMU: what neither simulated nodes nor containers can show. Only `make test-vms`
-//! runs this: docs/develop/testing-on-virtual-machines.md.
+//! runs this: docs/develop/testing.md.
 
 use std::path::Path;
 use std::time::{Duration, Instant};

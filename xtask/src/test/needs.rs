@@ -244,7 +244,7 @@ fn require_qemu(sh: &Shell) -> Result<()> {
     ensure!(
         sh.var_os("INFERADB_TEST_TALOS_DISK").is_some(),
         "Set INFERADB_TEST_TALOS_DISK to a disk image of Talos. See \
-         docs/develop/testing-on-virtual-machines.md."
+         docs/develop/testing.md."
     );
     let advice = "Install it from https://github.com/siderolabs/talos/releases.";
     require(sh, &["talosctl"], advice)?;

@@ -10,7 +10,7 @@ use super::{checks, database, needs};
 use crate::cargo::Build;
 use crate::workspace::built;
 
-const PAGE: &str = "docs/develop/testing-the-database.md";
+const PAGE: &str = "docs/develop/testing.md";
 const TAILNET: [&str; 4] = ["tailnet", "tailscale", "tailscaled", "containerboot"];
 /// The scenarios that [`PAGE`] lists.
 const ONE_CLUSTER: &str = "reboot restore replacement drains rotation resize";
@@ -71,7 +71,7 @@ pub(super) fn run_postgres(sh: &Shell, programs: &Path) -> Result<()> {
         "postgresql",
         "python",
     ];
-    check_supplied(programs, &supplied, "docs/develop/testing-postgres.md")?;
+    check_supplied(programs, &supplied, "docs/develop/testing.md")?;
     Build::WithoutSdks.compile(sh, &["--bins"])?;
     let needs = [
         "pods",
@@ -96,7 +96,7 @@ pub(super) fn run_postgres(sh: &Shell, programs: &Path) -> Result<()> {
 
 pub(super) fn run_volumes(sh: &Shell, programs: &Path) -> Result<()> {
     let supplied = ["k8up", "k8up-chart", "rclone", "restic"];
-    check_supplied(programs, &supplied, "docs/develop/testing-volumes.md")?;
+    check_supplied(programs, &supplied, "docs/develop/testing.md")?;
     Build::WithoutSdks.compile(sh, &["--bins"])?;
     let needs = "age charts cni-plugins containerd coredns flux-live helm kubelet kustomize schemas \
                  sops versitygw";

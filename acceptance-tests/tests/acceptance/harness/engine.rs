@@ -1,7 +1,7 @@
 //! Docker engines for tests.
 //!
 //! `cargo xtask test --suite=docker` starts an engine with images of simulated nodes. To run the
-//! same tests with real Talos nodes, see docs/develop/testing-on-real-talos.md.
+//! same tests with real Talos nodes, see docs/develop/testing.md.
 
 use std::net::{Ipv4Addr, TcpListener};
 use std::path::{Path, PathBuf};

@@ -35,7 +35,7 @@ var (
 	agentProgram = flag.String("agent", "", "absolute path of fdb-agent, for TestDatabase")
 )
 
-// TestDatabase runs the example app on FoundationDB, with its operator and four kubelets: docs/develop/testing-the-database.md
+// TestDatabase runs the example app on FoundationDB, with its operator and four kubelets: docs/develop/testing.md
 func TestDatabase(t *testing.T) {
 	if *supplied == "" {
 		t.Skip("`make test-operator` starts it")

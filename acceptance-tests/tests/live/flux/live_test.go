@@ -1,5 +1,5 @@
 // Package live lets Flux reconcile clusters of flux/ on a real control plane. Start with TestClusters.
-// docs/develop/testing-the-gitops-tree.md lists what is real and what is a stand-in.
+// docs/develop/testing.md lists what is real and what is a stand-in.
 package live
 
 import (

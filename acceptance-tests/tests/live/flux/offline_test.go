@@ -20,7 +20,7 @@ var (
 	keep           = flag.Bool("keep", false, "let TestOffline keep its cluster for TestTraffic, instead of running the scenarios")
 )
 
-// TestOffline runs the scenarios on a cluster whose images and charts are assembled from packages: docs/develop/testing-with-traffic.md
+// TestOffline runs the scenarios on a cluster whose images and charts are assembled from packages: docs/develop/testing.md
 func TestOffline(t *testing.T) {
 	if *standInProgram == "" {
 		t.Skip("the suite `traffic` starts it")

@@ -19,7 +19,7 @@ const (
 
 var postgresPrograms = flag.String("postgres", "", "absolute path of the folder with PostgreSQL and the operator's charts, for TestPostgres")
 
-// TestPostgres follows the Django guide, with CloudNativePG and three kubelets: docs/develop/testing-postgres.md
+// TestPostgres follows the Django guide, with CloudNativePG and three kubelets: docs/develop/testing.md
 func TestPostgres(t *testing.T) {
 	if *postgresPrograms == "" {
 		t.Skip("`make test-postgres` starts it")

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the scenarios on dev, with Talos and the published images: docs/develop/testing-with-traffic.md
+# Runs the scenarios on dev, with Talos and the published images: docs/develop/testing.md
 # Usage: published.sh [SCENARIOS]
 set -euo pipefail
 cd "$(dirname "$0")/../../../.."

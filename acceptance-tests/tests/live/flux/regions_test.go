@@ -36,7 +36,7 @@ type setup struct {
 	Forwarded                 []string // addresses that lead to the same port of internetHost
 }
 
-// TestRegions runs one environment in two clusters, which replicate through real tailscaled: docs/develop/testing-the-database.md
+// TestRegions runs one environment in two clusters, which replicate through real tailscaled: docs/develop/testing.md
 func TestRegions(t *testing.T) {
 	if *supplied == "" {
 		t.Skip("`make test-operator` starts it")

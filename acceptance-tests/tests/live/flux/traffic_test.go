@@ -26,7 +26,7 @@ var (
 	treeRegistry   = flag.String("registry", "", "address of the registry with its tree. If empty, the one that Flux uses")
 )
 
-// TestTraffic runs the scenarios on a cluster of dev that has the tree of prepareTree: docs/develop/testing-with-traffic.md
+// TestTraffic runs the scenarios on a cluster of dev that has the tree of prepareTree: docs/develop/testing.md
 func TestTraffic(t *testing.T) {
 	if *kubeconfigFile == "" {
 		t.Skip("it needs a cluster")

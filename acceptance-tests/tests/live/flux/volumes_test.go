@@ -32,7 +32,7 @@ type volumeScenario struct {
 	secret  string            // of all keys
 }
 
-// TestVolumes loses a volume and its backups, and follows the runbooks: docs/develop/testing-volumes.md
+// TestVolumes loses a volume and its backups, and follows the runbooks: docs/develop/testing.md
 func TestVolumes(t *testing.T) {
 	if *volumePrograms == "" {
 		t.Skip("`make test-volumes` starts it")

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Follows "Run it on Docker" on real Talos nodes: docs/develop/testing-the-guide.md
+# Follows "Run it on Docker" on real Talos nodes: docs/develop/testing.md
 # This script prepares the host and restores it. `follow.sh` is the reader.
 set -euo pipefail
 cd "$(dirname "$0")/../../../.."

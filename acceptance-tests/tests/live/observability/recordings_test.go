@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// The suite `traffic` records these on real pods: docs/develop/testing-with-traffic.md
+// The suite `traffic` records these on real pods: docs/develop/testing.md
 var isRecorded = regexp.MustCompile(`^(envoy_|flagger_|kube_canary_|kube_pod_info|inferadb_probe_(success|failure))`)
 
 var replaySyntax = regexp.MustCompile(`^(?:([\d.]+)% )?(\S+)(.*)$`)
