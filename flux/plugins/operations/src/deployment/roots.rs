@@ -2,7 +2,7 @@
 
 use inferadb_environment::Release;
 use inferadb_environment::terraform::region_backend;
-use inferadb_terminal::error::Result;
+use inferadb_terminal::error::{Error, Result};
 
 use super::{Deployment, homes};
 use crate::clients::inventory::Cluster;
@@ -29,10 +29,22 @@ impl Deployment {
         })
     }
 
-    /// Returns the initialized root module of a region. Terraform would also use a bucket of that
-    /// name in a stranger's account, so the provider first checks the bucket's owner.
+    /// Returns the initialized root module of a region, if the account has the bucket of its state.
+    /// Terraform would also use a bucket of that name in a stranger's account.
     pub(crate) async fn initialized_root(&self, cluster: &Cluster) -> Result<Terraform> {
-        self.has_backend(cluster).await?;
+        if let Some(backend) = region_backend(&self.environment, self.region(cluster)?)
+            && !self.has_backend(cluster).await?
+        {
+            let problem = format!(
+                "your account has no bucket `{}` for the state of {}",
+                backend.bucket, cluster.name
+            );
+            return Err(Error::new(problem).next(format!(
+                "Terraform was not started, because the name may belong to another account. Run \
+                 `flux inferadb bootstrap {}`, which creates the bucket.",
+                self.name()
+            )));
+        }
         let terraform = self.region_root(cluster)?;
         terraform.init(true).await?;
         Ok(terraform)
