@@ -1,4 +1,4 @@
-//! Who could get the keys of the clusters that a run creates.
+//! Who could get the join tokens of the clusters that a run creates.
 
 use clouds::ProviderType;
 use inferadb_terminal::error::Result;
@@ -16,7 +16,7 @@ fn applied_on<'a>(run: &Run<'a>, cloud: ProviderType) -> Option<&'a Cluster> {
         .filter(|_| run.includes(Phase::Infrastructure))
 }
 
-/// Names those who can read the keys while a node boots, and asks whether to go on.
+/// Names those who can read the join tokens while a node boots, and asks whether to go on.
 pub(crate) async fn confirm_viewers(run: &Run<'_>) -> Result<()> {
     let Some(cluster) = applied_on(run, ProviderType::Gcp) else {
         return Ok(());
@@ -40,8 +40,8 @@ fn warning(viewers: &[String]) -> String {
         format!("The project's viewers are:\n  {}", viewers.join("\n  "))
     };
     format!(
-        "\nOn Google Cloud, whoever can list instances reads the CA keys while a control-plane node \
-         boots, and always the join tokens of spot and autoscaling pools.\n{named}\n\
+        "\nOn Google Cloud, whoever can list instances reads the join tokens of workers while they \
+         boot, and always those of spot and autoscaling pools.\n{named}\n\
          Not checked: custom roles, and the roles from folders and the organization.\n"
     )
 }
