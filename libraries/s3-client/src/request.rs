@@ -29,6 +29,8 @@ pub struct S3Client {
     setting: (&'static str, String),
     endpoint: Uri,
     pub(crate) region: String,
+    /// The next step if the service does not know the key.
+    remedy: &'static str,
 }
 
 impl S3Client {
@@ -49,7 +51,14 @@ impl S3Client {
             setting: (setting, template.to_owned()),
             endpoint,
             region: region.to_owned(),
+            remedy: "Check the ID and the secret of the access key.",
         })
+    }
+
+    /// Sets the next step for a key that the service does not know.
+    #[must_use]
+    pub fn with_remedy(self, remedy: &'static str) -> Self {
+        Self { remedy, ..self }
     }
 
     /// Returns the same service in another region.
@@ -60,6 +69,7 @@ impl S3Client {
             region,
             Arc::clone(&self.key),
         )
+        .map(|client| client.with_remedy(self.remedy))
     }
 
     /// Returns the host of the service, with its port.
@@ -235,7 +245,7 @@ impl Request<'_> {
         let kind = if status == StatusCode::UNAUTHORIZED
             || ["InvalidAccessKeyId", "SignatureDoesNotMatch"].contains(&&*code)
         {
-            FailureKind::Credentials("Check the ID and the secret of the access key.")
+            FailureKind::Credentials(self.client.remedy)
         } else if status == StatusCode::FORBIDDEN {
             FailureKind::Denied
         } else {

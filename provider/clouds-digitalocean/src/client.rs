@@ -74,7 +74,9 @@ impl DigitalOcean {
         let mut secret = settings
             .spaces_secret_key
             .or_else(|| variable("SPACES_SECRET_ACCESS_KEY").map(Zeroizing::new));
+        let mut is_stored = false;
         if let (Some(api), None, None) = (&api, &id, &secret) {
+            is_stored = true;
             (id, secret) = stored_key(api).await?.map(|it| (it.id, it.secret)).unzip();
         }
         let sources = [
@@ -115,7 +117,7 @@ impl DigitalOcean {
             .as_deref()
             .unwrap_or("https://{{.Region}}.digitaloceanspaces.com");
         let bucket_region = (cloud_region.descriptor().bucket_region)(region);
-        let spaces = S3Client::new(
+        let mut spaces = S3Client::new(
             sender,
             ("spaces_endpoint", url),
             bucket_region,
@@ -126,6 +128,12 @@ impl DigitalOcean {
                 region: SIGNING_REGION.to_owned(),
             }),
         )?;
+        if is_stored {
+            spaces = spaces.with_remedy(
+                "Your key in `~/.config/inferadb/spaces-keys` was revoked. To create another, run \
+                 `flux inferadb bootstrap ENV --dry-run` on a terminal.",
+            );
+        }
 
         let private_buckets = PrivateBuckets::new(spaces.clone());
         Ok(Self {

@@ -341,6 +341,8 @@ async fn an_environment_for_apps_takes_four_answers_and_gets_its_keys() {
 
     let revoke = "sed -i \"s/KEY_ID='/&OLD/\" ~/.config/inferadb/spaces-keys/*";
     laptop.run(revoke).await.succeeds();
+    let refused = laptop.run("flux inferadb plan production").await.output;
+    assert!(refused.contains("spaces-keys` was revoked"), "{refused}");
     let check = "flux inferadb bootstrap production --dry-run";
     let mut session = laptop.spawn_on_terminal(check).await;
     session.answer("Create it? [y/N]", "y").await;
