@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use clouds::encryption::EncryptionKey;
 use talos::credentials::ADMIN_ROLE;
 use talos::secrets::ClusterDetails;
 use tf_provider::{Diagnostic, Diagnostics};
@@ -12,6 +13,7 @@ use zeroize::Zeroizing;
 use super::credentials::Context;
 use super::{cluster_id, print};
 use crate::cluster::ExistingCluster;
+use crate::diagnostics;
 use crate::ids::MemberId;
 use crate::provider_data::ProviderData;
 
@@ -22,6 +24,8 @@ const LIFETIME: time::Duration = time::Duration::days(365);
 ///
 /// The directory gets `secrets.yaml`, a `talosconfig` that is valid for a year, the machine
 /// config of each node, and `images.txt` with each node's schematic or installer. Whoever has these files controls the cluster.
+/// With `INFERADB_ENCRYPTION_KEY`, it also gets `secrets.encrypted`, which you can upload for
+/// `restore_from`.
 #[derive(Debug, Args)]
 pub(super) struct ExportArgs {
     /// `id` of the `inferadb_cluster`, such as `lab/metal/local/lab/lab`
@@ -64,6 +68,22 @@ pub(super) async fn run(
         }
     }
     files.push(("images.txt".to_owned(), images.concat().into()));
+    let as_bytes =
+        |(name, text): (String, Zeroizing<String>)| (name, text.as_bytes().to_vec().into());
+    let mut files: Vec<_> = files.into_iter().map(as_bytes).collect();
+    // Without its config contract, a restored cluster could not decrypt Kubernetes' Secrets.
+    let for_restore = secrets.to_file(&cluster.details());
+    let encrypt = move || {
+        let key = EncryptionKey::from_environment()?;
+        key.map(|key| key.encrypt(for_restore.as_bytes()))
+            .transpose()
+    };
+    let summary = "Cannot encrypt the secrets";
+    let encrypted = tokio::task::spawn_blocking(encrypt)
+        .await
+        .map_err(|error| Diagnostic::error(summary).detail(error.to_string()).bug())?
+        .map_err(|error| diagnostics::read_error(summary, &error))?;
+    files.extend(encrypted.map(|file| ("secrets.encrypted".to_owned(), Zeroizing::new(file))));
     let folder = args.output.display();
     write(&args.output, &files).await.map_err(|error| {
         Diagnostic::error(format!("Cannot write `{folder}`")).detail(format!(
@@ -77,7 +97,7 @@ pub(super) async fn run(
     Ok(Zeroizing::default())
 }
 
-async fn write(folder: &Path, files: &[(String, Zeroizing<String>)]) -> std::io::Result<()> {
+async fn write(folder: &Path, files: &[(String, Zeroizing<Vec<u8>>)]) -> std::io::Result<()> {
     let mut builder = tokio::fs::DirBuilder::new();
     let mut options = tokio::fs::OpenOptions::new();
     #[cfg(unix)]
@@ -89,7 +109,7 @@ async fn write(folder: &Path, files: &[(String, Zeroizing<String>)]) -> std::io:
     options.write(true).create_new(true);
     for (name, content) in files {
         let mut file = options.open(folder.join(name)).await?;
-        file.write_all(content.as_bytes()).await?;
+        file.write_all(content).await?;
         // The next command may be the destroy that deletes the only other copy.
         file.flush().await?;
         file.sync_all().await?;

@@ -6,14 +6,15 @@ use std::time::Duration;
 use clouds::{AnchorResource, Cloud, ClusterState, Machine, MachineRole, ResourceKind};
 use provider_requests::ProblemKind;
 use talos::client::Client;
-use talos::secrets::SecretsBundle;
+use talos::secrets::{ClusterDetails, SecretsBundle};
+use talos::version::TalosVersion;
 use tf_provider::{Diagnostic, Diagnostics};
 use zeroize::Zeroizing;
 
 use super::hostname;
 use super::keyring::Keyring;
 use super::listed::{CUSTOM_INSTALLER_TAG, tag};
-use super::machines::talos_address;
+use super::machines::{CAS_TAG, CONTRACT_TAG, generation_in, talos_address};
 use super::secret_sources::{self, SecretsLocation};
 use crate::cluster::spec::endpoints::endpoint;
 use crate::ids::MemberId;
@@ -117,6 +118,17 @@ impl ExistingCluster {
     pub(crate) async fn secrets(&self) -> Result<SecretsBundle, Diagnostics> {
         let keyring = read_keyring(&*self.cloud, &self.id, &self.anchor, &self.machines).await?;
         Ok(keyring.bundle)
+    }
+
+    /// Returns what a restore must know besides the secrets, as far as the machines' tags say it.
+    pub(crate) fn details(&self) -> ClusterDetails {
+        let tags = || self.machines.iter().map(|machine| &machine.tags);
+        let contract = tags().find_map(|tags| tags.get(CONTRACT_TAG));
+        ClusterDetails {
+            config_contract: contract.and_then(|version| TalosVersion::parse(version).ok()),
+            ca_generation: tags().map(|tags| generation_in(tags, CAS_TAG)).max(),
+            ..ClusterDetails::default()
+        }
     }
 
     /// Asks each node for its machine config and its image.
