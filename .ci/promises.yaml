@@ -11,6 +11,9 @@ One apply creates a healthy cluster on each cloud:
   - creates_scales_and_destroys_on_docker
   - the_plan_reads_each_answer_about_public_buckets
 
+No viewer of a cloud reads a cluster's keys:
+  - a_production_leaks_no_key_while_its_nodes_boot::gcp
+
 One apply deploys the platform and an app, and no revision deletes an unnamed volume:
   - one_apply_deploys_the_platform_and_an_app
   - a_folder_reaches_the_cluster_with_its_apply_and_loses_no_data

@@ -49,6 +49,10 @@ pub struct Descriptor {
     /// Whether the provider must encrypt secrets for a bucket, because no key of the cloud keeps
     /// them from those who can read its objects.
     pub needs_own_encryption: bool,
+    /// Whether roles that only view an account can read the user data of its machines. Such a cloud
+    /// supports [`crate::MachineSpec::temporary_config`], and deletes a cluster's secrets together
+    /// with the cluster, after its machines.
+    pub shows_user_data: bool,
     /// Returns the region that has the buckets of a region.
     pub bucket_region: fn(&str) -> &str,
     /// Returns the location of a bucket in two regions, for clouds that have such buckets.

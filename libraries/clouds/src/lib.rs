@@ -100,4 +100,4 @@ pub use tags::PREFIX as TAG_PREFIX;
 pub use token_issuer::{
     DISCOVERY, KEYS, TokenIssuer, TokenIssuerApi, TokenIssuerSpec, issuer_documents,
 };
-pub use user_data::{UserDataApi, UserDataTooLarge};
+pub use user_data::{TEMPORARY_CONFIG, UserDataApi, UserDataTooLarge};

@@ -141,6 +141,9 @@ pub struct MachineSpec {
     pub root_disk: RootDisk,
     /// User data in plain bytes. The cloud's encoding is applied when the machine is created.
     pub user_data: Zeroizing<Vec<u8>>,
+    /// What the machine boots with instead of `user_data`, which the cloud then only keeps in its
+    /// secret store. It starts with [`crate::TEMPORARY_CONFIG`].
+    pub temporary_config: Option<String>,
     /// Fingerprint of the secrets and other values that cannot change after the machine has booted,
     /// stored as a tag.
     pub bundle_fingerprint: String,
@@ -155,6 +158,12 @@ impl MachineSpec {
     /// Returns the name of the machine in its cluster, such as `general-2`.
     pub fn name(&self) -> String {
         machine_name(self.role, &self.pool, self.index)
+    }
+
+    /// Returns what the cloud's metadata service gives to the machine.
+    pub fn boot_data(&self) -> &[u8] {
+        let temporary = self.temporary_config.as_deref();
+        temporary.map_or(&self.user_data, str::as_bytes)
     }
 }
 

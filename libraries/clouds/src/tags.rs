@@ -26,6 +26,9 @@ pub const COMPLETION: &str = "inferadb.com/state";
 pub const PROTECTED: &str = "inferadb.com/deletion-protection";
 /// Marks a backup store that a destroy has kept, and that no state manages. On anchors.
 pub const KEPT: &str = "inferadb.com/kept";
+/// Marks a cluster whose secrets are in the cloud's secret store. Whenever they are, the tag exists.
+/// On anchors.
+pub const SECRET_STORE: &str = "inferadb.com/secret-store";
 /// Creation time in milliseconds since 1970, to prefer the older of two. On anchors.
 pub const CREATED: &str = "inferadb.com/created";
 /// Version of all that the provider stores for a resource: its anchor, its files, and the tags of its

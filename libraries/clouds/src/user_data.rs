@@ -5,18 +5,22 @@ use zeroize::Zeroizing;
 
 use crate::error::Result;
 
+/// The first line of a [`crate::MachineSpec::temporary_config`].
+pub const TEMPORARY_CONFIG: &str = "# inferadb: temporary config, whose keys no cluster trusts\n";
+
 /// Keeps what machines boot with. Resumed creations, imports and credentials without a state read
 /// the secrets from here.
 ///
-/// A cloud that does not return user data keeps a copy in private storage.
-/// [`crate::MachineApi::create_machine`] writes the copy before it creates the machine, so that no
-/// machine has secrets that are stored nowhere.
+/// A cloud keeps a copy in private storage if it does not return user data, or if a machine boots
+/// with a temporary config. [`crate::MachineApi::create_machine`] writes the copy before it creates
+/// the machine, so that no machine has secrets that are stored nowhere.
 #[async_trait]
 pub trait UserDataApi: Send + Sync {
     /// Checks that user data fits the cloud's limit once it is encoded.
     fn check_user_data(&self, user_data: &[u8]) -> std::result::Result<(), UserDataTooLarge>;
 
-    /// Returns the decoded user data of a machine, or `None` if the cloud does not have it.
+    /// Returns the decoded user data of a machine, or `None` if the cloud does not have it. For a
+    /// machine with a temporary config, returns the copy.
     async fn user_data(&self, machine_id: &str) -> Result<Option<Zeroizing<Vec<u8>>>>;
 
     /// Removes the user data from a machine that has its config on its disk, on clouds that show it

@@ -1,13 +1,14 @@
 //! The secrets of a cluster in Secrets Manager.
 
 use aws_sdk_secretsmanager::types::Tag;
-use clouds::{AnchorResource, ClusterSecretsApi, Result};
+use clouds::{AnchorResource, ClusterSecretsApi, Result, Scope};
 use clouds_macros::async_trait;
 use zeroize::Zeroizing;
 
 use crate::call::{Api, Call, random_token};
 use crate::client::Aws;
-use crate::tags;
+use crate::cluster::user_data;
+use crate::tags::{self, Tags};
 
 const MISSING: &str = "ResourceNotFoundException";
 /// What the API answers for a secret that is scheduled for deletion.
@@ -17,24 +18,27 @@ const DELETED: &str = "InvalidRequestException";
 ///
 /// It is not below `inferadb/`, which External Secrets can read. It includes the anchor's ID, so
 /// that a new cluster need not wait until the secret of its predecessor is gone.
-fn name(cluster: &AnchorResource) -> String {
-    let AnchorResource {
-        scope, name, id, ..
-    } = cluster;
+pub(crate) fn name(scope: &Scope, cluster: &str, anchor_id: &str) -> String {
     format!(
-        "inferadb-clusters/{}/{}/{name}/{id}",
+        "inferadb-clusters/{}/{}/{cluster}/{anchor_id}",
         scope.environment, scope.region
     )
+}
+
+fn name_of(cluster: &AnchorResource) -> String {
+    name(&cluster.scope, &cluster.name, &cluster.id)
+}
+
+pub(crate) fn are_stored(cluster: &AnchorResource) -> bool {
+    cluster.tags.contains_key(clouds::tags::SECRET_STORE)
 }
 
 fn call<'a>(aws: &'a Aws, operation: &'static str, name: &str) -> Call<'a> {
     aws.call(Api::SecretsManager, operation, format!("secret `{name}`"))
 }
 
-async fn create(aws: &Aws, cluster: &AnchorResource, file: &str) -> Result<()> {
-    let (name, token) = (&name(cluster), random_token());
-    let user_tags = tags::user_tags(&cluster.tags);
-    let tags: Vec<Tag> = tags::of_cluster(&cluster.scope, &cluster.name, name, &user_tags)
+async fn create(aws: &Aws, name: &str, tags: Tags, text: &str) -> Result<()> {
+    let tags: Vec<Tag> = tags
         .into_iter()
         .map(|(key, value)| Tag::builder().key(key).value(value).build())
         .collect();
@@ -44,14 +48,66 @@ async fn create(aws: &Aws, cluster: &AnchorResource, file: &str) -> Result<()> {
         .create_secret()
         .name(name)
         .description("CA keys and tokens of a Talos cluster")
-        .secret_string(file)
+        .secret_string(text)
         .set_tags(Some(tags))
-        .client_request_token(token);
+        .client_request_token(random_token());
     call(aws, "secretsmanager:CreateSecret", name)
         .retry_codes(&[DELETED])
         .send(|| request.clone().send())
         .await?;
     Ok(())
+}
+
+pub(crate) async fn read(aws: &Aws, name: &str) -> Result<Option<Zeroizing<String>>> {
+    let client = &aws.clients().secrets_manager;
+    let response = call(aws, "secretsmanager:GetSecretValue", name)
+        .send(|| client.get_secret_value().secret_id(name).send())
+        .await;
+    match response {
+        Ok(secret) => Ok(secret.secret_string.map(Zeroizing::new)),
+        Err(failure) if failure.is(&[MISSING, DELETED]) => Ok(None),
+        Err(failure) => Err(failure.into()),
+    }
+}
+
+/// Creates a secret with these tags, or replaces its value.
+pub(crate) async fn write(aws: &Aws, name: &str, tags: Tags, text: &str) -> Result<()> {
+    let client = &aws.clients().secrets_manager;
+    // Somebody can have deleted it with a recovery window, during which its name is taken.
+    let restored = call(aws, "secretsmanager:RestoreSecret", name)
+        .send(|| client.restore_secret().secret_id(name).send())
+        .await;
+    match restored {
+        Err(failure) if failure.is(&[MISSING, DELETED]) => {
+            return create(aws, name, tags, text).await;
+        }
+        other => other?,
+    };
+    let request = client
+        .put_secret_value()
+        .secret_id(name)
+        .secret_string(text)
+        .client_request_token(random_token());
+    call(aws, "secretsmanager:PutSecretValue", name)
+        .send(|| request.clone().send())
+        .await?;
+    Ok(())
+}
+
+pub(crate) async fn delete(aws: &Aws, name: &str) -> Result<()> {
+    let request = aws
+        .clients()
+        .secrets_manager
+        .delete_secret()
+        .secret_id(name)
+        .force_delete_without_recovery(true);
+    let deleted = call(aws, "secretsmanager:DeleteSecret", name)
+        .send(|| request.clone().send())
+        .await;
+    match deleted {
+        Err(failure) if !failure.is(&[MISSING]) => Err(failure.into()),
+        _ => Ok(()),
+    }
 }
 
 #[async_trait]
@@ -60,56 +116,22 @@ impl ClusterSecretsApi for Aws {
         &self,
         cluster: &AnchorResource,
     ) -> Result<Option<Zeroizing<Vec<u8>>>> {
-        let (client, name) = (&self.clients().secrets_manager, &name(cluster));
-        let response = call(self, "secretsmanager:GetSecretValue", name)
-            .send(|| client.get_secret_value().secret_id(name).send())
-            .await;
-        match response {
-            Ok(secret) => Ok(secret.secret_string.map(|it| Zeroizing::new(it.into()))),
-            Err(failure) if failure.is(&[MISSING, DELETED]) => Ok(None),
-            Err(failure) => Err(failure.into()),
-        }
+        let file = read(self, &name_of(cluster)).await?;
+        Ok(file.map(|file| Zeroizing::new(file.as_bytes().to_vec())))
     }
 
     async fn write_cluster_secrets(&self, cluster: &AnchorResource, file: &str) -> Result<()> {
-        let (client, name) = (&self.clients().secrets_manager, &name(cluster));
-        // Somebody can have deleted it with a recovery window, during which its name is taken.
-        let restored = call(self, "secretsmanager:RestoreSecret", name)
-            .send(|| client.restore_secret().secret_id(name).send())
-            .await;
-        match restored {
-            Err(failure) if failure.is(&[MISSING, DELETED]) => {
-                return create(self, cluster, file).await;
-            }
-            other => other?,
-        };
-        let request = client
-            .put_secret_value()
-            .secret_id(name)
-            .secret_string(file)
-            .client_request_token(random_token());
-        call(self, "secretsmanager:PutSecretValue", name)
-            .send(|| request.clone().send())
-            .await?;
-        Ok(())
+        let (name, user_tags) = (&name_of(cluster), tags::user_tags(&cluster.tags));
+        let tags = tags::of_cluster(&cluster.scope, &cluster.name, name, &user_tags);
+        write(self, name, tags, file).await
     }
 
     async fn delete_cluster_secrets(&self, cluster: &AnchorResource) -> Result<()> {
-        let (client, name) = (&self.clients().secrets_manager, &name(cluster));
-        let request = client
-            .delete_secret()
-            .secret_id(name)
-            .force_delete_without_recovery(true);
-        let deleted = call(self, "secretsmanager:DeleteSecret", name)
-            .send(|| request.clone().send())
-            .await;
-        match deleted {
-            Err(failure) if !failure.is(&[MISSING]) => Err(failure.into()),
-            _ => Ok(()),
-        }
+        user_data::delete_copies(self, cluster, |_| false).await?;
+        delete(self, &name_of(cluster)).await
     }
 
-    /// No role for viewing shows user data, because reading it needs a permission of its own.
+    /// IAM cannot list who has a permission.
     async fn viewers_of_user_data(&self) -> Result<Option<Vec<String>>> {
         Ok(None)
     }

@@ -404,7 +404,7 @@ impl UserDataApi for Aws {
         cluster::user_data::read(self, machine_id).await
     }
 
-    /// There is nothing to hide, because reading user data needs a permission of its own.
+    /// The user data of a running instance cannot change.
     async fn hide_user_data(&self, _: &str) -> Result<()> {
         Ok(())
     }
@@ -498,7 +498,8 @@ impl DiskImageApi for Aws {
     }
 
     async fn delete_unused_images(&self, cluster: &ClusterRef) -> Result<()> {
-        cluster::disk_images::delete_unused(self, cluster).await
+        cluster::disk_images::delete_unused(self, cluster).await?;
+        cluster::user_data::delete_unused_copies(self, &cluster.anchor_id).await
     }
 }
 

@@ -16,7 +16,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::json;
 use talos::credentials::{admin_talosconfig, kubeconfig, kubernetes_certificate};
-use talos::secrets::SecretsBundle;
+use talos::secrets::{ClusterDetails, SecretsBundle};
 use talos::yaml::{self, Node};
 use test_support::machinery::Machinery;
 use time::Duration;
@@ -80,6 +80,29 @@ fn verify(ca: &[u8], certificate: &[u8], key: &[u8]) -> String {
     let key_public_key = openssl(&["pkey", "-in", &key, "-pubout"]);
     assert_eq!(certificate_public_key, key_public_key);
     openssl(&["x509", "-in", &certificate, "-noout", "-text"])
+}
+
+#[test]
+#[ignore = "needs openssl"]
+fn a_temporary_ca_admits_no_client() {
+    let temporary = |node| BUNDLE.temporary(node).unwrap();
+    let ca = |node| temporary(node).ca_certificates().talos;
+    assert_eq!(ca("control-plane-0"), ca("control-plane-0"));
+    assert_ne!(ca("control-plane-0"), ca("control-plane-1"));
+
+    let secrets = temporary("control-plane-0");
+    assert!(!BUNDLE.appears_in(&secrets.to_file(&ClusterDetails::default())));
+    let text = admin_talosconfig(&secrets, "prod", &[], &[], Duration::hours(1)).unwrap();
+    let config = &yaml::parse(&text).unwrap()[0];
+    let folder = tempfile::tempdir().unwrap();
+    let [ca, client] = ["ca", "crt"].map(|name| {
+        let pem = decoded_at(config, &["contexts", "prod", name]);
+        file(folder.path(), name, &pem)
+    });
+    let verify = |purpose| openssl(&["verify", "-purpose", purpose, "-CAfile", &ca, &client]);
+    assert!(verify("any").contains("OK"));
+    let refusal = verify("sslclient");
+    assert!(refusal.contains("certificate purpose"), "{refusal}");
 }
 
 #[test]

@@ -169,7 +169,7 @@ async fn the_plan_role_can_plan_but_gets_no_credentials(kind: Kind) {
     world.assert_empty().await;
 }
 
-async fn secrets_on_aws(world: &World, expression: &str) -> String {
+pub(super) async fn secrets_on_aws(world: &World, expression: &str) -> String {
     let script = format!(
         "store = boto3.client('secretsmanager')\n\
          secrets = store.list_secrets(IncludePlannedDeletion=True)['SecretList']\nprint({expression})"

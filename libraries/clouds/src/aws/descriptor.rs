@@ -146,6 +146,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     config_patches: |_| Vec::new(),
     has_several_addresses: false,
     needs_own_encryption: false,
+    shows_user_data: true,
     bucket_region: |region| region,
     dual_region: None,
     list_command: |bucket, folder| format!("aws s3 ls --recursive s3://{bucket}/{folder}"),

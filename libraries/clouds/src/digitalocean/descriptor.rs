@@ -106,6 +106,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     config_patches,
     has_several_addresses: true,
     needs_own_encryption: true,
+    shows_user_data: false,
     // `SpacesRegions` in digitalocean/terraform-provider-digitalocean lists those with Spaces.
     bucket_region: |region| {
         if matches!(region, "nyc1" | "nyc2") {

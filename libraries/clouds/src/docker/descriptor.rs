@@ -102,6 +102,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     },
     has_several_addresses: false,
     needs_own_encryption: false,
+    shows_user_data: false,
     bucket_region: |region| region,
     dual_region: None,
     list_command: |bucket, folder| format!("cd '{bucket}' && find {folder}* -type f"),

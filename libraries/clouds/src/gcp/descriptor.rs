@@ -116,6 +116,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     config_patches: |input| Vec::from_iter(input.deny_metadata_to_pods()),
     has_several_addresses: false,
     needs_own_encryption: true,
+    shows_user_data: true,
     bucket_region: |region| region,
     dual_region: Some(super::dual_regions::dual_region),
     list_command: |bucket, folder| format!("gcloud storage ls --recursive gs://{bucket}/{folder}"),

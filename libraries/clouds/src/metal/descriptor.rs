@@ -83,6 +83,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     config_patches: |input| input.select_addresses(),
     has_several_addresses: true,
     needs_own_encryption: true,
+    shows_user_data: false,
     bucket_region: |region| region,
     dual_region: None,
     list_command,

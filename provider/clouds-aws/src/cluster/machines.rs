@@ -8,8 +8,8 @@ use futures_util::future::try_join_all;
 use tokio::time::Instant;
 
 use super::instances::{machine, machine_with, of_cluster, status};
-use super::proxy;
 use super::run::{RUN, run};
+use super::{proxy, user_data};
 use crate::anchors;
 use crate::call::{Api, CONSISTENCY_TIMEOUT, Poll};
 use crate::client::Aws;
@@ -126,9 +126,11 @@ pub(crate) async fn create(aws: &Aws, cluster: &ClusterRef, spec: &MachineSpec) 
             && machine.status != MachineStatus::Terminated
             && Some(&machine.id) != spec.replaces.as_ref()
     });
-    let id = match existing {
-        Some(machine) => machine.id,
-        None => run(aws, cluster, spec, &object).await?,
+    let id = if let Some(machine) = existing {
+        machine.id
+    } else {
+        user_data::store_if_withheld(aws, cluster, spec).await?;
+        run(aws, cluster, spec, &object).await?
     };
     let mut machine = wait_running(aws, &id, spec.public_address, &object).await?;
     proxy::set_addresses(aws, &cluster.anchor_id, std::slice::from_mut(&mut machine)).await?;

@@ -26,11 +26,11 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use aws_sdk_ec2::types::SecurityGroup;
-use clouds::Progress;
 use clouds::{
     AnchorResource, ApplyContext, ClusterSpec, ClusterState, Error, OwnershipId, ResourceKind,
     Result, VolumePolicy,
 };
+use clouds::{ClusterSecretsApi, Progress};
 use futures_util::future::try_join_all;
 
 use self::api::{PORTS, balancer_name, target_group_names};
@@ -304,6 +304,10 @@ async fn delete_parts(aws: &Aws, anchor: &AnchorResource, volumes: VolumePolicy)
             machines::terminate(aws, &existing),
             groups::delete_all(aws, anchor)
         )?;
+        // Without the tag, the caller may have no permission for Secrets Manager.
+        if crate::cluster_secrets::are_stored(anchor) {
+            aws.delete_cluster_secrets(anchor).await?;
+        }
         disk_images::delete_except(aws, &anchor.scope, &anchor.name, &BTreeSet::new()).await
     };
     let load_balancer =

@@ -89,7 +89,7 @@ impl<'a> Request<'a> {
         spec: &'a MachineSpec,
         object: &str,
     ) -> Result<Self> {
-        let compressed = user_data::compress(&spec.user_data).map_err(|error| Error::Failed {
+        let compressed = user_data::compress(spec.boot_data()).map_err(|error| Error::Failed {
             operation: RUN,
             object: object.to_owned(),
             message: error.to_string(),

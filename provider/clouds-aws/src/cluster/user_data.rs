@@ -1,17 +1,27 @@
 //! User data in EC2's encoding: gzip, which Talos supports, then base64.
+//!
+//! `ReadOnlyAccess` can read user data. So the user data of a machine that boots with a temporary
+//! config is a secret instead, in a folder below the secret of its cluster.
 
+use std::collections::BTreeSet;
 use std::io::{Read, Write};
 
 use aws_sdk_ec2::types::InstanceAttributeName;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use clouds::{Error, Result, UserDataTooLarge};
+use clouds::{
+    AnchorResource, ClusterRef, Error, Machine, MachineRole, MachineSpec, MachineStatus,
+    ResourceKind, Result, Scope, SecretApi, TEMPORARY_CONFIG, UserDataTooLarge,
+};
 use flate2::read::GzDecoder;
 use flate2::{Compression, GzBuilder};
 use zeroize::Zeroizing;
 
+use super::instances;
 use crate::call::Api;
 use crate::client::Aws;
+use crate::inventory::{CACHED, FRESH};
+use crate::{anchors, cluster_secrets, naming, tags};
 
 /// Hop limit of the metadata service, which keeps pods from reading the user data.
 pub(crate) const METADATA_HOP_LIMIT: i32 = 1;
@@ -75,8 +85,103 @@ pub(super) fn decode(machine: &str, text: &str) -> Result<Zeroizing<Vec<u8>>> {
     Ok(data)
 }
 
-/// Returns the decoded user data of an instance.
-pub(crate) async fn read(aws: &Aws, machine: &str) -> Result<Option<Zeroizing<Vec<u8>>>> {
+fn folder(scope: &Scope, cluster: &str, anchor_id: &str) -> String {
+    format!("{}/", cluster_secrets::name(scope, cluster, anchor_id))
+}
+
+/// Returns the name of a machine's copy. A node's replacement overwrites the copy only if it has
+/// the same secrets, so a rotation of the CAs loses none.
+fn copy_name(folder: &str, node: &str, bundle_fingerprint: &str) -> String {
+    let secrets = naming::digest(&[bundle_fingerprint], 8);
+    format!("{folder}{node}-{secrets}")
+}
+
+/// Stores the user data of a machine that will boot with a temporary config.
+pub(super) async fn store_if_withheld(
+    aws: &Aws,
+    cluster: &ClusterRef,
+    spec: &MachineSpec,
+) -> Result<()> {
+    if spec.temporary_config.is_none() {
+        return Ok(());
+    }
+    let folder = folder(&cluster.scope, &cluster.name, &cluster.anchor_id);
+    let name = copy_name(&folder, &spec.name(), &spec.bundle_fingerprint);
+    let compressed = compress(&spec.user_data).map_err(|error| Error::Failed {
+        operation: "secretsmanager:CreateSecret",
+        object: format!("secret `{name}`"),
+        message: error.to_string(),
+    })?;
+    let user_tags = tags::user_tags(&spec.tags);
+    let tags = tags::of_cluster(&cluster.scope, &cluster.name, &name, &user_tags);
+    cluster_secrets::write(aws, &name, tags, &Zeroizing::new(base64(&compressed))).await
+}
+
+/// Deletes the copies of a cluster, except those of the machines that `keeps` selects.
+pub(crate) async fn delete_copies(
+    aws: &Aws,
+    cluster: &AnchorResource,
+    keeps: fn(&Machine) -> bool,
+) -> Result<()> {
+    let AnchorResource { scope, name, .. } = cluster;
+    let folder = &folder(scope, name, &cluster.id);
+    // Only the list has a copy whose machine a killed apply never created. But it can lag by
+    // minutes, and it needs a permission that Terraform's role may lack.
+    let listed = match aws.list_secrets(folder).await {
+        Err(Error::Denied { .. }) => Vec::new(),
+        other => other?,
+    };
+    let instances = instances::of_cluster(aws, &cluster.id, scope, name, FRESH).await?;
+    let names = |is_selected: fn(&Machine) -> bool| -> BTreeSet<String> {
+        let machines = instances.machines.iter();
+        machines
+            .filter(|machine| machine.role == MachineRole::ControlPlane && is_selected(machine))
+            .map(|machine| copy_name(folder, &machine.name(), &machine.bundle_fingerprint))
+            .collect()
+    };
+    let mut all = names(|_| true);
+    all.extend(listed.into_iter().map(|secret| secret.name));
+    for unused in all.difference(&names(keeps)) {
+        cluster_secrets::delete(aws, unused).await?;
+    }
+    Ok(())
+}
+
+/// Deletes the copies whose machines are gone.
+pub(crate) async fn delete_unused_copies(aws: &Aws, anchor_id: &str) -> Result<()> {
+    let anchor = anchors::find(aws, ResourceKind::Cluster, anchor_id, CACHED).await?;
+    let Some(anchor) = anchor.filter(cluster_secrets::are_stored) else {
+        return Ok(());
+    };
+    delete_copies(aws, &anchor, |machine| {
+        machine.status != MachineStatus::Terminated
+    })
+    .await
+}
+
+/// Returns the decoded user data of an instance, or its copy if it has a temporary config.
+pub(crate) async fn read(aws: &Aws, id: &str) -> Result<Option<Zeroizing<Vec<u8>>>> {
+    match read_attribute(aws, id).await? {
+        Some(data) if data.starts_with(TEMPORARY_CONFIG.as_bytes()) => read_copy(aws, id).await,
+        other => Ok(other),
+    }
+}
+
+async fn read_copy(aws: &Aws, id: &str) -> Result<Option<Zeroizing<Vec<u8>>>> {
+    for cluster in anchors::clusters(aws, CACHED).await? {
+        let AnchorResource { scope, name, .. } = &cluster;
+        let instances = instances::of_cluster(aws, &cluster.id, scope, name, CACHED).await?;
+        if let Some(machine) = instances.machines.iter().find(|machine| machine.id == id) {
+            let folder = folder(scope, name, &cluster.id);
+            let name = copy_name(&folder, &machine.name(), &machine.bundle_fingerprint);
+            let copy = cluster_secrets::read(aws, &name).await?;
+            return copy.map(|text| decode(id, &text)).transpose();
+        }
+    }
+    Ok(None)
+}
+
+async fn read_attribute(aws: &Aws, machine: &str) -> Result<Option<Zeroizing<Vec<u8>>>> {
     let client = &aws.clients().ec2;
     let answer = aws
         .call(

@@ -87,6 +87,7 @@ pub(crate) fn machine_spec(
             encryption_key: None,
         },
         user_data: Zeroizing::new(b"version: v1alpha1\n# not a config\n".to_vec()),
+        temporary_config: None,
         bundle_fingerprint: "0123456789abcdef".to_owned(),
         identity: None,
         tags: team("platform"),

@@ -131,6 +131,7 @@ async fn resumes_interrupted_regions_and_clusters() {
                         encryption_key: None,
                     },
                     user_data: Zeroizing::new(format!("# {ownership_id}\n").into_bytes()),
+                    temporary_config: None,
                     bundle_fingerprint: "0123456789abcdef".to_owned(),
                     identity: None,
                     tags: BTreeMap::new(),

@@ -239,6 +239,7 @@ impl Run {
                 encryption_key: None,
             },
             user_data: self.user_data.as_bytes().to_vec().into(),
+            temporary_config: None,
             bundle_fingerprint: "0123".to_owned(),
             identity: None,
             tags: self.tags.clone(),

@@ -191,6 +191,7 @@ impl ClusterApi for Gcp {
         };
         groups::delete_except(self, anchor, &BTreeSet::new()).await?;
         machines::delete_all(self, anchor_id).await?;
+        self.secrets.delete(&secrets::secret_id(anchor_id)).await?;
         if policy == VolumePolicy::Delete {
             volumes::delete(self, anchor_id).await?;
         }

@@ -1,4 +1,4 @@
-//! The secrets of a cluster in Secret Manager, and who can see them while a node boots.
+//! The secrets of a cluster in Secret Manager, and who can see the join tokens in user data.
 
 use std::collections::BTreeSet;
 
@@ -23,8 +23,8 @@ const VIEWING_ROLES: [&str; 5] = [
     "roles/viewer",
 ];
 
-fn secret_id(cluster: &AnchorResource) -> String {
-    format!("inferadb-keys-{}", cluster.id)
+pub(super) fn secret_id(cluster_id: &str) -> String {
+    format!("inferadb-keys-{cluster_id}")
 }
 
 fn viewers(policy: &Value) -> Vec<String> {
@@ -44,18 +44,18 @@ impl ClusterSecretsApi for Gcp {
         &self,
         cluster: &AnchorResource,
     ) -> Result<Option<Zeroizing<Vec<u8>>>> {
-        self.secrets.value(&secret_id(cluster)).await
+        self.secrets.value(&secret_id(&cluster.id)).await
     }
 
     async fn write_cluster_secrets(&self, cluster: &AnchorResource, file: &str) -> Result<()> {
-        let id = &secret_id(cluster);
+        let id = &secret_id(&cluster.id);
         let labels = anchors::require(self, Cluster, &cluster.id).await?.labels;
         self.secrets.create(id, &labels, &Tags::new()).await?;
         self.secrets.set_value(id, file.as_bytes()).await
     }
 
     async fn delete_cluster_secrets(&self, cluster: &AnchorResource) -> Result<()> {
-        self.secrets.delete(&secret_id(cluster)).await
+        self.secrets.delete(&secret_id(&cluster.id)).await
     }
 
     async fn viewers_of_user_data(&self) -> Result<Option<Vec<String>>> {

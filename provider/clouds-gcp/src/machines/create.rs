@@ -68,6 +68,7 @@ async fn launch(cloud: &Gcp, cluster_id: &str, spec: &MachineSpec) -> Result<Str
     let mut poll = poll();
     loop {
         let name = user_data::reserve_name(cloud, cluster_id, spec).await?;
+        user_data::store_if_withheld(cloud, &name, spec).await?;
         let desired = instance(cluster_id, spec, &name);
         let actual = cloud
             .compute

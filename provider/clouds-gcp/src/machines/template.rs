@@ -125,7 +125,7 @@ pub(crate) fn properties(
             .set_scopes(["https://www.googleapis.com/auth/cloud-platform"])
     });
     let items = [
-        item(USER_DATA, &String::from_utf8_lossy(&spec.user_data)),
+        item(USER_DATA, &String::from_utf8_lossy(spec.boot_data())),
         item(TAGS, &json!(own).to_string()),
     ];
     InstanceProperties::new()

@@ -1,11 +1,12 @@
 //! The secret of each single instance, which has two purposes.
 //!
 //! It is created first, and so reserves the name of the instance: a resumed apply uses that name
-//! again, even if no list shows the instance yet. Later, the user data moves into it, because every
-//! viewer of a project can read the metadata of its instances.
+//! again, even if no list shows the instance yet. It also has the user data, because every viewer of
+//! a project can read the metadata of its instances: from the start if the instance boots with a
+//! temporary config, and otherwise once the node is healthy.
 
 use clouds::tags::Tags;
-use clouds::{MachineSpec, Result, UserDataApi, UserDataTooLarge};
+use clouds::{MachineSpec, Result, TEMPORARY_CONFIG, UserDataApi, UserDataTooLarge};
 use clouds_macros::async_trait;
 use futures_util::future::try_join_all;
 use google_cloud_compute_v1::model::Instance;
@@ -62,6 +63,23 @@ pub(super) async fn reserve_name(
         .create(&secret_id(&name), &Tags::new(), &annotations)
         .await?;
     Ok(name)
+}
+
+/// Stores the user data of an instance that will boot with a temporary config.
+pub(super) async fn store_if_withheld(
+    cloud: &Gcp,
+    instance: &str,
+    spec: &MachineSpec,
+) -> Result<()> {
+    if spec.temporary_config.is_none() {
+        return Ok(());
+    }
+    let id = secret_id(instance);
+    cloud.secrets.set_value(&id, &spec.user_data).await
+}
+
+fn is_temporary(user_data: &[u8]) -> bool {
+    user_data.starts_with(TEMPORARY_CONFIG.as_bytes())
 }
 
 /// Ends the reservation of a name.
@@ -122,7 +140,7 @@ impl UserDataApi for Gcp {
         let Some(node) = node::find(self, machine_id).await? else {
             return Ok(None);
         };
-        match node.user_data() {
+        match node.user_data().filter(|data| !is_temporary(data)) {
             Some(user_data) => Ok(Some(Zeroizing::new(user_data.to_vec()))),
             None => self.secrets.value(&secret_id(machine_id)).await,
         }
@@ -136,6 +154,11 @@ impl UserDataApi for Gcp {
             return Ok(());
         };
         confirm_name(self, node.cluster_id(), machine_id).await?;
+        // A temporary config stays. After a reset, the node would otherwise wait in maintenance
+        // mode, where it takes a config from anybody.
+        if is_temporary(user_data) {
+            return Ok(());
+        }
         self.secrets
             .set_value(&secret_id(machine_id), user_data)
             .await?;

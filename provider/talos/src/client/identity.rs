@@ -90,6 +90,15 @@ impl Identity {
         })
     }
 
+    /// Returns an identity that accepts only servers with a certificate of this CA.
+    #[must_use]
+    pub fn only_trusting(self, ca_pem: &str) -> Self {
+        Self {
+            ca: ca_pem.to_owned(),
+            ..self
+        }
+    }
+
     /// Connects to `address`, like `HOST:PORT` or `[IPV6]:PORT`, and returns when the server's
     /// certificate expires. Returns an error if it has already expired. Callers must set a timeout.
     pub async fn server_certificate_expiry(

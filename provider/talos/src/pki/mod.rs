@@ -134,6 +134,38 @@ pub(crate) fn generate_ca(
     })
 }
 
+/// Returns a CA whose certificates are only valid for servers, and which a seed determines whole.
+///
+/// Go checks a certificate's purpose against each certificate of its chain, including the root
+/// (`checkChainForKeyUsage` in `crypto/x509`). So the key of this CA opens no API.
+pub(crate) fn server_ca(seed: &[u8; 32]) -> Result<CertificateAndKey, PkiError> {
+    let what = "temporary certificate authority";
+    let document = Ed25519KeyPair::from_seed_unchecked(seed)
+        .ok()
+        .and_then(|key| key.to_pkcs8v1().ok())
+        .ok_or(PkiError::Generate(what))?;
+    let key = new_key(ED25519_KEY, document.as_ref(), what)?;
+    let (start, end) = (
+        rcgen::date_time_ymd(2020, 1, 1),
+        rcgen::date_time_ymd(9999, 1, 1),
+    );
+    let mut params = params(Some("talos-temporary"), None, start, end)?;
+    params.serial_number = Some(SerialNumber::from(1));
+    params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
+    params.key_usages = vec![
+        KeyUsagePurpose::DigitalSignature,
+        KeyUsagePurpose::KeyCertSign,
+    ];
+    params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
+    let certificate = params
+        .self_signed(&key.pair)
+        .map_err(|source| PkiError::Certificate { what, source })?;
+    Ok(CertificateAndKey {
+        crt: String::clone(&pem_encode(CERTIFICATE, certificate.der())),
+        key: key.pem,
+    })
+}
+
 /// The content of a client certificate.
 pub(crate) struct ClientCertificate<'a> {
     pub(crate) common_name: Option<&'a str>,

@@ -156,6 +156,25 @@ impl SecretsBundle {
         Self::with_service_account_key(pki::placeholder_service_account_key()?)
     }
 
+    /// Returns the secrets for the temporary config of a node, which anybody may read. They are
+    /// random, except for the Talos CA: that is the same in each call for this cluster and node,
+    /// so that a later run recognizes the node. It cannot sign a client certificate.
+    pub fn temporary(&self, node: &str) -> Result<Self, SecretsError> {
+        // No rotation changes this key, and no worker has it.
+        let seed = Sha256::new()
+            .chain_update(b"temporary Talos CA\n")
+            .chain_update(self.secretbox_key.as_bytes())
+            .chain_update(b"\n")
+            .chain_update(node)
+            .finalize();
+        // Talos takes an ECDSA key too, which needs no seconds to generate.
+        let signer = pki::generate_ca(KeyKind::EcdsaP256, None, OffsetDateTime::now_utc())?;
+        Ok(Self {
+            os: pki::server_ca(&seed.into())?,
+            ..Self::with_service_account_key(signer.key)?
+        })
+    }
+
     fn with_service_account_key(
         service_account_key: Zeroizing<String>,
     ) -> Result<Self, SecretsError> {

@@ -166,6 +166,7 @@ async fn data(
         root_disk,
         user_data,
         identity,
+        temporary_config: _,
         role: _,
         pool: _,
         index: _,

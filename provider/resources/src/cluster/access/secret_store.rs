@@ -4,6 +4,7 @@
 //! It changes only when a rotation is complete. Until then, [`super::secret_sources`] finds the new
 //! CAs in the user data, as it does after a kill.
 
+use clouds::tags::SECRET_STORE as TAG;
 use clouds::{AnchorResource, AnchorTag, Cloud};
 use talos::secrets::{SecretsBundle, SecretsError};
 use tf_provider::Diagnostics;
@@ -13,10 +14,6 @@ use crate::capabilities::require;
 use crate::cluster::model::ClusterModel;
 use crate::cluster::spec::cluster::Spec;
 use crate::diagnostics;
-
-/// Tag of the anchor that tells an import and a delete that the cluster has a copy. Whenever the
-/// copy exists, so does the tag.
-const TAG: &str = "inferadb.com/secret-store";
 
 pub(crate) fn is_used(anchor: &AnchorResource) -> bool {
     anchor.tags.contains_key(TAG)

@@ -95,13 +95,16 @@ pub(super) async fn delete(
         &planned.erasures,
     )
     .await?;
+    let cloud_deletes_secrets = prior
+        .cloud()
+        .is_some_and(|cloud| cloud.descriptor().shows_user_data);
     if listed::leaves_machines_running(prior, machines.len()) {
         // Without the secrets, nobody could get credentials for these machines, or reset them. The
         // inventory keeps whatever file it still has when the cluster is deleted.
         if let Some(keyring) = &private.keyring {
             secret_store::write_if_missing(cloud, anchor, prior, keyring).await?;
         }
-    } else {
+    } else if !cloud_deletes_secrets {
         // The copy in the secret store goes first, because only the anchor leads to it. If the
         // deletion then fails, the user data still has the secrets.
         secret_store::delete(cloud, anchor).await.map_err(failed)?;

@@ -37,6 +37,7 @@ pub(crate) struct Spec {
     pub(crate) rollouts: BTreeMap<String, Rollout>,
     pub(crate) node_generations: BTreeMap<String, u32>,
     pub(crate) ca_generation: u32,
+    pub(crate) uses_secret_store: bool,
     pub(crate) image: Option<String>,
     /// What the control plane boots.
     pub(crate) installation: Installation,
@@ -121,6 +122,7 @@ impl Spec {
             rollouts: model.pools().map(rollout).collect::<Option<_>>()?,
             node_generations,
             ca_generation: number(&model.ca_generation, 0)?,
+            uses_secret_store: model.uses_secret_store(),
             image: optional(&model.image)?,
             installation: Installation::parse(model, "", None)?,
             pool_installations: model

@@ -245,6 +245,11 @@ impl<'a> ConfigGenerator<'a> {
         self.input.contract()
     }
 
+    /// Returns a generator of the same configs with other secrets.
+    pub(crate) fn with_secrets<'s>(&self, secrets: &'s SecretsBundle) -> ConfigGenerator<'s> {
+        self.input.clone().with_secrets(secrets)
+    }
+
     /// See [`ConfigInput::controller`].
     pub(crate) fn controller(&self) -> Option<&Controller> {
         self.input.controller()

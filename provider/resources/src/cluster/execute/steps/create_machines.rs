@@ -9,7 +9,7 @@ use tf_provider::{Diagnostic, Diagnostics};
 use tokio::time::Instant;
 use zeroize::Zeroizing;
 
-use super::node_names;
+use super::{node_names, temporary_config};
 use crate::cluster::access::machines::{
     CAS_TAG, CONTRACT_TAG, CREATED_WITH_TAG, DISK_TAG, DiskTag, GENERATION_TAG,
 };
@@ -56,6 +56,7 @@ impl Boot<'_> {
             .keyring
             .with_trust(configs.node_config(node, zone, machine_type)?, trust);
         let config = boot_config(cx.run.cloud(), node, config)?;
+        let temporary_config = temporary_config::generate(cx, configs, node, zone, &config)?;
         let mut tags = spec.tags.clone();
         tags.insert(CONTRACT_TAG.to_owned(), configs.contract().to_string());
         if !node.in_group {
@@ -102,6 +103,7 @@ impl Boot<'_> {
                 encryption_key: spec.disk_key.clone(),
             },
             user_data: Zeroizing::new(config.to_yaml().as_bytes().to_vec()),
+            temporary_config,
             bundle_fingerprint: spec
                 .configs(cx.keyring.bundle_for(trust))
                 .bundle_fingerprint(),

@@ -26,3 +26,4 @@ mod volumes;
 mod controller;
 mod node_names;
 mod reachability;
+mod temporary_config;

@@ -12,8 +12,8 @@ use super::configure::{check_health, set_labels};
 use super::controller::not_initialized;
 use super::disruption::while_drained;
 use super::listed::check_address;
-use super::reachability;
 use super::volumes::check_volumes;
+use super::{reachability, temporary_config};
 use crate::cluster::access::inspection::with_facts;
 use crate::cluster::execute::controller_token::apply_token;
 use crate::cluster::execute::errors::lifecycle_error;
@@ -57,9 +57,14 @@ pub(crate) async fn contact_nodes(
     let ids = ids(&nodes);
     let addresses = addresses(&nodes, |_| true)?;
     let machines: Vec<&Machine> = nodes.iter().map(|node| node.machine).collect();
+    let contact = async {
+        Box::pin(temporary_config::replace(cx, &operation, &nodes)).await?;
+        let answers = operation.wait_for_talos_api(&addresses).await;
+        answers.map_err(|error| cx.wait_error(error))
+    };
     let wait = async {
         tokio::select! {
-            result = operation.wait_for_talos_api(&addresses) => result.map_err(|error| cx.wait_error(error)),
+            result = contact => result,
             error = reachability::watch(cx.run, &operation, &machines), if cx.run.is_creating() => Err(error),
         }
     };

@@ -170,6 +170,7 @@ impl RunningCluster {
                     encryption_key: None,
                 },
                 user_data: Zeroizing::default(),
+                temporary_config: None,
                 bundle_fingerprint: configs.bundle_fingerprint(),
                 identity: None,
                 tags,
