@@ -38,6 +38,7 @@ pub(crate) struct Spec {
     pub(crate) pools_with_holder: BTreeSet<String>,
     pub(crate) node_generations: BTreeMap<String, u32>,
     pub(crate) ca_generation: u32,
+    pub(crate) uses_secret_store: bool,
     pub(crate) image: Option<String>,
     /// What the control plane boots.
     pub(crate) installation: Installation,
@@ -123,6 +124,7 @@ impl Spec {
             pools_with_holder: model.pools_with_holder().map(str::to_owned).collect(),
             node_generations,
             ca_generation: number(&model.ca_generation, 0)?,
+            uses_secret_store: model.uses_secret_store(),
             image: optional(&model.image)?,
             installation: Installation::parse(model, "", None)?,
             pool_installations: model
