@@ -1,11 +1,6 @@
 //! A file that a command writes, and the header that says which environment owns it.
 
-use std::path::Path;
-
 use inferadb_fleet::repository::tree::Tree;
-
-use crate::error::Result;
-use crate::writing;
 
 const HEADER_START: &str = "# Generated from environments/";
 /// The folders that can contain files with a header.
@@ -46,21 +41,6 @@ impl GeneratedFile {
             content,
             stale_line,
         }
-    }
-
-    /// Writes the file into any copy of the repository, whatever that copy has at its path.
-    pub fn write(&self, root: &Path) -> Result<()> {
-        let file = Self {
-            stale_line: Some(1),
-            is_new: false,
-            ..self.clone()
-        };
-        Self::write_all(root, [file]).map(drop)
-    }
-
-    /// Writes all files that differ, or none. Returns their paths.
-    pub fn write_all(root: &Path, files: impl IntoIterator<Item = Self>) -> Result<Vec<String>> {
-        writing::change(root, files.into_iter().collect(), Vec::new())
     }
 }
 

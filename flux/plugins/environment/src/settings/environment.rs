@@ -21,7 +21,7 @@ use super::oidc::Oidc;
 use super::profile::Profile;
 use super::region::{self, Region};
 use super::release::Release;
-use super::risk::Risk;
+use super::risk_name::Risk;
 use super::scope::Scope;
 use super::workload::{Database, ImageTags, KnownBug, Redundancy, Replicas};
 

@@ -3,26 +3,15 @@
 use std::fmt;
 
 use inferadb_terminal::PAGES;
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
 use super::environment::Settings;
+use super::risk_name::Risk;
 use super::workload::KnownBug;
 use crate::yaml_edit;
 
 /// The first format with `accepted_risks`.
 pub(crate) const RISKS_FORMAT: u32 = 4;
-
-/// A risk that follows from other keys.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
-#[serde(rename_all = "kebab-case")]
-pub enum Risk {
-    /// Production has no receiver of alerts
-    PagesNobody,
-    /// Several apps, or an app and InferaDB, use FoundationDB
-    SharedDatabase,
-}
 
 /// A risk that an environment takes, and that its file does not accept.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -55,12 +55,13 @@ impl WriteLock {
             root,
             _folder: folder,
         };
-        Transaction::recover(&lock)?;
+        Transaction::recover(&lock.root)?;
         Ok(lock)
     }
 
-    pub(super) fn root(&self) -> &Path {
-        &self.root
+    /// Gives each path its content, in this order. `None` deletes the file.
+    pub(super) fn write(&self, contents: Vec<(String, Option<String>)>) -> Result<()> {
+        Transaction::run(&self.root, contents)
     }
 }
 

@@ -16,9 +16,25 @@ use crate::error::{EnvironmentError, Result};
 use crate::generated_file::GeneratedFile;
 use crate::starter_files;
 pub use lock::WriteLock;
-use transaction::Transaction;
 
 const BYTE_ORDER_MARK: &str = "\u{feff}";
+
+impl GeneratedFile {
+    /// Writes the file into any copy of the repository, whatever that copy has at its path.
+    pub fn write(&self, root: &Path) -> Result<()> {
+        let file = Self {
+            stale_line: Some(1),
+            is_new: false,
+            ..self.clone()
+        };
+        Self::write_all(root, [file]).map(drop)
+    }
+
+    /// Writes all files that differ, or none. Returns their paths.
+    pub fn write_all(root: &Path, files: impl IntoIterator<Item = Self>) -> Result<Vec<String>> {
+        change(root, files.into_iter().collect(), Vec::new())
+    }
+}
 
 /// Writes the files that differ, and deletes others. Returns the paths of both. The first file is
 /// replaced last, so it is never ahead of the files that follow from it.
@@ -44,7 +60,7 @@ pub(crate) fn change(
         contents.push((file.path.clone(), Some(content)));
     }
     let deletions = deleted.iter().map(|path| (path.clone(), None));
-    Transaction::run(&lock, deletions.chain(contents).collect())?;
+    lock.write(deletions.chain(contents).collect())?;
     let written = files.into_iter().map(|file| file.path);
     Ok(written.chain(deleted).collect())
 }

@@ -1,4 +1,4 @@
-//! Changes several files as one step.
+//! Changes several files as one step. The caller holds the repository's lock.
 //!
 //! First, [`FOLDER`] gets each new content as `N.new`, each old content as `N.old`, and a journal.
 //! A full disk stops this phase, in which no file of the user changes. Then each file is renamed
@@ -17,7 +17,6 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use user_files::Content;
 
-use super::lock::WriteLock;
 use crate::error::{EnvironmentError, Result};
 
 /// No environment can have this name.
@@ -47,13 +46,12 @@ pub(super) struct Transaction<'l> {
 }
 
 impl<'l> Transaction<'l> {
-    /// Gives each path its content, in this order. `None` deletes the file.
-    pub(super) fn run(lock: &'l WriteLock, contents: Vec<(String, Option<String>)>) -> Result<()> {
+    pub(super) fn run(root: &'l Path, contents: Vec<(String, Option<String>)>) -> Result<()> {
         let changes = contents.iter().map(|(path, content)| Change {
             path: path.clone(),
             digest: content.as_ref().map(|text| digest_of(text.as_bytes())),
         });
-        let transaction = Self::new(lock, changes.collect())?;
+        let transaction = Self::new(root, changes.collect())?;
         let contents = contents.into_iter().map(|(_, content)| content);
         let result = transaction.prepare(contents).and_then(|()| {
             let mut steps = transaction.steps.iter();
@@ -71,11 +69,11 @@ impl<'l> Transaction<'l> {
     }
 
     /// Ends the transaction of a command that was killed.
-    pub(super) fn recover(lock: &'l WriteLock) -> Result<()> {
-        if !lock.root().join(FOLDER).exists() {
+    pub(super) fn recover(root: &'l Path) -> Result<()> {
+        if !root.join(FOLDER).exists() {
             return Ok(());
         }
-        let journal = path_on_disk(lock.root(), &format!("{FOLDER}/{JOURNAL}"))?;
+        let journal = path_on_disk(root, &format!("{FOLDER}/{JOURNAL}"))?;
         let changes = match fs::read(&journal) {
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(Vec::new()),
             bytes => bytes.and_then(|bytes| Ok(serde_json::from_slice(&bytes)?)),
@@ -86,7 +84,7 @@ impl<'l> Transaction<'l> {
                  and delete `{FOLDER}`."
             ))
         })?;
-        let transaction = Self::new(lock, changes)?;
+        let transaction = Self::new(root, changes)?;
         if !transaction.steps.iter().all(Step::is_taken) {
             transaction.undo()?;
             print_note("undid the changes of a command that was interrupted");
@@ -95,8 +93,7 @@ impl<'l> Transaction<'l> {
         Ok(())
     }
 
-    fn new(lock: &'l WriteLock, changes: Vec<Change>) -> Result<Self> {
-        let root = lock.root();
+    fn new(root: &'l Path, changes: Vec<Change>) -> Result<Self> {
         let folder = path_on_disk(root, FOLDER)?;
         let step = |(number, change): (usize, Change)| {
             Ok(Step {

@@ -10,7 +10,6 @@ use std::process::Stdio;
 use std::sync::{Mutex, OnceLock, PoisonError};
 
 use super::git::{git, records};
-use super::tree::parent_of;
 
 #[derive(Debug, Default)]
 pub(super) struct LineEndings {
@@ -35,7 +34,7 @@ impl LineEndings {
     }
 
     fn is_converted(&self, root: &Path, path: &str) -> bool {
-        let folder = parent_of(path);
+        let (folder, name) = path.rsplit_once('/').unwrap_or(("", path));
         let mut converted = self
             .converted
             .lock()
@@ -43,7 +42,7 @@ impl LineEndings {
         converted
             .entry(folder.to_owned())
             .or_insert_with(|| self.list(&root.join(folder)))
-            .contains(path[folder.len()..].trim_prefix('/'))
+            .contains(name)
     }
 
     /// Git reads each file that it lists here, so it is asked about one folder at a time.
