@@ -32,7 +32,9 @@ pub(super) fn text(
     let release = layers.release;
     let depends_on = |layer: &str| ("dependsOn", json!([{ "name": layer }]));
 
-    let components = layers.parts.of_app(app).folders(release, "app");
+    let volume_bucket = layers.environment.volume_bucket(layers.region, name);
+    let parts = layers.parts.of_app(app, volume_bucket.is_some());
+    let components = parts.folders(release, "app");
     let mut platform = layers.of_release("platform", "flux/infrastructure/app".into(), components);
     platform.name = format!("platform-{name}");
     let dependency = if app.database {
@@ -82,8 +84,9 @@ pub(super) fn text(
     let mut documents = own.map(|it| it.text(release)).collect::<Result<Vec<_>>>()?;
     for (index, host) in hosts.iter().enumerate() {
         let settings = layers.environment.settings();
-        let parts = layers.parts.of_app(app);
-        let parts = parts.of_host(index == 0, settings.is_external(host));
+        let parts = parts
+            .clone()
+            .of_host(index == 0, settings.is_external(host));
         let components = parts.folders(release, "host");
         let mut variables = json!({
             "LISTENER": listener_of(host),

@@ -96,11 +96,8 @@ impl Parts {
     }
 
     /// Returns the conditions for the layer `app` of one app.
-    pub(super) fn of_app(&self, app: &App) -> Self {
+    pub(super) fn of_app(&self, app: &App, has_volume_bucket: bool) -> Self {
         let mut parts = self.clone();
-        let mut conditions = self.conditions.iter();
-        let has_volume_bucket =
-            conditions.any(|name| name == "volume-backups") && app.may_have_volumes();
         for (name, holds) in [
             ("hosts", !app.hosts.is_empty()),
             ("health-check", app.health().is_some()),
