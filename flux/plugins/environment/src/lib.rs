@@ -61,4 +61,4 @@ pub use rules::{GUARDED_SETTINGS, RULES};
 pub use settings::{Component, Home, PinnedRelease, Profile, Region, Release, Settings};
 pub use starter_files::SHARED_FILES;
 pub use validation::read_values;
-pub use writing::WriteLock;
+pub use writing::{WriteLock, guard_writes};

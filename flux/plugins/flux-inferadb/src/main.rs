@@ -42,6 +42,14 @@ enum Command {
 }
 
 fn main() -> ExitCode {
+    match inferadb_environment::guard_writes() {
+        None => {}
+        Some(Ok(())) => return ExitCode::SUCCESS,
+        Some(Err(error)) => {
+            output::print_error(&error.to_string());
+            return Status::Failure.into();
+        }
+    }
     inferadb_fleet::release::set_built_from(inferadb_environment_macros::built_from!());
     let arguments: Vec<String> = std::env::args_os()
         .skip(1)

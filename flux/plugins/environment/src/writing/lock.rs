@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use inferadb_fleet::error::Error;
 use inferadb_terminal::output::print_note;
 
+use super::guard::Guard;
 use super::transaction::Transaction;
 use crate::error::{EnvironmentError, Result};
 
@@ -61,6 +62,7 @@ impl WriteLock {
 
     /// Gives each path its content, in this order. `None` deletes the file.
     pub(super) fn write(&self, contents: Vec<(String, Option<String>)>) -> Result<()> {
+        let _guard = Guard::start(&self.root);
         Transaction::run(&self.root, contents)
     }
 }

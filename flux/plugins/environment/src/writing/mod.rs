@@ -1,8 +1,9 @@
 //! The only way in which commands change the files of a repository: all of them, or none.
 //!
-//! [`change`] refuses what is not the command's to write. `lock` keeps other commands out, and
-//! `transaction` survives a full disk and a kill.
+//! [`change`] refuses what is not the command's to write. `lock` keeps other commands out,
+//! `transaction` survives a full disk, and `guard` a kill.
 
+mod guard;
 mod lock;
 mod transaction;
 
@@ -15,9 +16,16 @@ use inferadb_fleet::repository::tree::path_on_disk;
 use crate::error::{EnvironmentError, Result};
 use crate::generated_file::GeneratedFile;
 use crate::starter_files;
+use guard::Guard;
 pub use lock::WriteLock;
 
 const BYTE_ORDER_MARK: &str = "\u{feff}";
+
+/// A program that writes files calls this first. If another command has started the program to
+/// guard its changes, this does that work, and the program ends with the result.
+pub fn guard_writes() -> Option<Result<()>> {
+    Guard::abandoned_repository().map(|root| WriteLock::take(root).map(drop))
+}
 
 impl GeneratedFile {
     /// Writes the file into any copy of the repository, whatever that copy has at its path.

@@ -3,8 +3,8 @@
 //! First, [`FOLDER`] gets each new content as `N.new`, each old content as `N.old`, and a journal.
 //! A full disk stops this phase, in which no file of the user changes. Then each file is renamed
 //! into place. If a rename fails, the earlier ones are undone at once. If the command is killed
-//! between two renames, the next command that takes the lock undoes them, so the same command can
-//! simply run again.
+//! between two renames, the next process that takes the lock undoes them, so the same command can
+//! simply run again. That process is the command's guard, unless the whole machine has failed.
 
 use std::fs;
 use std::io::{self, ErrorKind};

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fs::Permissions;
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 use std::os::unix::fs::PermissionsExt as _;
+use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
@@ -49,6 +50,7 @@ fn interrupt_each_command(samples: usize) {
             .env("TF_BIN", &terraform);
         command
     };
+    let journal = user.repo.path().join(".inferadb/.writing");
     for line in [
         &format!("init --no-lock qa {answers} --region eu-central-1"),
         "create app shop --image ghcr.io/acme/shop:1.0.0 --port 8080 --host shop.example.com",
@@ -62,6 +64,7 @@ fn interrupt_each_command(samples: usize) {
             user.repo.git(&["clean", "-qfdx"]);
             let mut command = command(line);
             command
+                .process_group(0)
                 .env("LD_PRELOAD", &library)
                 .env("INTERRUPT_IN", user.repo.path().canonicalize().unwrap())
                 .env("INTERRUPT_AT", at.to_string())
@@ -87,9 +90,14 @@ fn interrupt_each_command(samples: usize) {
 
             let (killed, left) = run(at, "kill");
             assert_eq!(killed.status.code(), None, "{line}: kill at {at}");
+            assert!(left == before || left == after, "{line}: kill at {at}");
+            assert!(!journal.exists(), "{line}: kill at {at}");
+
+            let (crashed, left) = run(at, "crash");
+            assert_eq!(crashed.status.code(), None, "{line}: crash at {at}");
             for path in before.keys().chain(left.keys()) {
                 let is_whole = [before.get(path), after.get(path)].contains(&left.get(path));
-                assert!(is_whole, "{line}: kill at {at}: {path}");
+                assert!(is_whole, "{line}: crash at {at}: {path}");
             }
             let next = if left == after {
                 "init --no-lock qa"
@@ -99,9 +107,9 @@ fn interrupt_each_command(samples: usize) {
             let repeated = command(next).output().unwrap();
             assert!(
                 files(&user) == after,
-                "{line}: kill at {at}, then {repeated:?}"
+                "{line}: crash at {at}, then {repeated:?}"
             );
-            assert!(!user.repo.path().join(".inferadb/.writing").exists());
+            assert!(!journal.exists());
         }
         run(0, "none");
         user.repo.commit();
