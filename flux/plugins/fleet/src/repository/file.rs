@@ -77,6 +77,15 @@ impl Record {
         }
     }
 
+    fn size(&self) -> Option<u64> {
+        match &self.listing.origin {
+            Origin::Folder { root, .. } => {
+                Some(root.join(self.path()).symlink_metadata().ok()?.len())
+            }
+            Origin::Commit(blobs) => blobs.size(self.blob_id()),
+        }
+    }
+
     fn read(&self) -> Result<Vec<u8>> {
         match &self.listing.origin {
             Origin::Folder { root, line_endings } => {
@@ -157,6 +166,14 @@ impl File {
 
     pub(super) fn is_link(&self) -> bool {
         self.record().is_some_and(Record::is_link)
+    }
+
+    /// Returns the number of bytes without reading them.
+    pub(super) fn size(&self) -> Option<u64> {
+        match self {
+            File::Listed(record) | File::Copied(_, record) => record.size(),
+            File::Memory(_, content) => Some(content.len() as u64),
+        }
     }
 
     /// Returns the content. For a link in a commit, that is its target.

@@ -8,6 +8,7 @@ use std::sync::{Arc, OnceLock};
 use super::blobs::Blobs;
 use super::file::{File, Listing, Origin};
 use super::line_endings::LineEndings;
+use super::search;
 use crate::error::{Error, Result};
 use crate::repository::git;
 use crate::repository::source_ignore::SourceIgnore;
@@ -27,8 +28,10 @@ pub struct Tree {
 struct Files {
     /// Sorted by path, without duplicates.
     sorted: Vec<File>,
-    /// Those that [`is_configuration`] accepts. Commands search them several times.
-    configuration: OnceLock<Vec<File>>,
+    /// The result of [`search::candidates`]. Commands search them several times.
+    candidates: OnceLock<Vec<File>>,
+    /// Those called `.sourceignore`.
+    ignore_files: OnceLock<Vec<File>>,
 }
 
 impl Tree {
@@ -66,8 +69,7 @@ impl Tree {
     /// Replaces links with the files of the tree that they name. Source-controller follows no link
     /// but a `.sourceignore`.
     fn follow_links(&mut self) -> Result<()> {
-        let links = self.configuration().iter();
-        let links = links.filter(|file| is_ignore_file(file.path()) && file.is_link());
+        let links = self.ignore_files().iter().filter(|file| file.is_link());
         for link in links.cloned().collect::<Vec<_>>() {
             let path = link.path();
             let target = match link.on_disk() {
@@ -240,11 +242,10 @@ impl Tree {
             sorted.dedup_by(|one, other| one.path() == other.path());
             sorted.reverse();
         }
-        let configuration = OnceLock::new();
         Tree {
             files: Arc::new(Files {
                 sorted,
-                configuration,
+                ..Files::default()
             }),
             ..Tree::default()
         }
@@ -287,7 +288,8 @@ impl Tree {
 
     fn files_mut(&mut self) -> &mut Vec<File> {
         let files = Arc::make_mut(&mut self.files);
-        files.configuration.take();
+        files.candidates.take();
+        files.ignore_files.take();
         &mut files.sorted
     }
 
@@ -320,10 +322,10 @@ impl Tree {
         &files[..files.partition_point(|file| file.path().starts_with(&prefix))]
     }
 
-    fn configuration(&self) -> &[File] {
-        self.files.configuration.get_or_init(|| {
+    fn ignore_files(&self) -> &[File] {
+        self.files.ignore_files.get_or_init(|| {
             let files = self.files.sorted.iter();
-            let files = files.filter(|file| is_configuration(file.path()));
+            let files = files.filter(|file| is_ignore_file(file.path()));
             files.cloned().collect()
         })
     }
@@ -335,7 +337,7 @@ impl Tree {
             return self.subtree("").artifact(ignore);
         }
         let mut rules = SourceIgnore::default();
-        let mut files = self.configuration_files(is_ignore_file);
+        let mut files = self.ignore_paths();
         // Parent folders first: later rules take precedence.
         files.sort_by_key(|path| parent_of(path).split('/').collect::<Vec<_>>());
         for path in files {
@@ -396,11 +398,19 @@ impl Tree {
         self.walk_order(self.below(folder).iter())
     }
 
-    /// Like `files_below("")`, but only with the files that `is_wanted` accepts among those in YAML
-    /// or JSON, `Kustomization` and `.sourceignore`. Other files cost no time.
+    /// Like `files_below("")`, but only with the files that `is_wanted` accepts among those that may
+    /// be manifests. Other files cost no time.
     pub(crate) fn configuration_files(&self, is_wanted: impl Fn(&str) -> bool) -> Vec<&str> {
-        let files = self.configuration().iter();
+        let Files {
+            sorted, candidates, ..
+        } = &*self.files;
+        let files = candidates.get_or_init(|| search::candidates(sorted)).iter();
         self.walk_order(files.filter(|file| is_wanted(file.path())))
+    }
+
+    /// Returns the paths of the files called `.sourceignore`.
+    pub(crate) fn ignore_paths(&self) -> Vec<&str> {
+        self.walk_order(self.ignore_files().iter())
     }
 
     fn walk_order<'t>(&self, files: impl Iterator<Item = &'t File>) -> Vec<&'t str> {
@@ -488,13 +498,8 @@ fn listing_of(paths: &[String]) -> String {
 }
 
 fn is_ignore_file(path: &str) -> bool {
-    path.rsplit('/').next() == Some(".sourceignore")
-}
-
-fn is_configuration(path: &str) -> bool {
-    [".yaml", ".yml", ".json", "Kustomization", ".sourceignore"]
-        .iter()
-        .any(|end| path.ends_with(end))
+    path.strip_suffix(".sourceignore")
+        .is_some_and(|folder| folder.is_empty() || folder.ends_with('/'))
 }
 
 /// Returns the folder that contains a file or folder.

@@ -361,9 +361,9 @@ fn take_old_failures(clusters: &mut [ClusterChanges], has_unread_changes: bool) 
         .collect()
 }
 
-/// Returns the files for which [`is_for_kubernetes`] can hold, without reading any.
+/// Returns the files for which [`is_for_kubernetes`] can hold.
 fn possible_manifests(tree: &Tree) -> Vec<&str> {
-    let mut files = tree.configuration_files(|_| true);
+    let mut files = [tree.configuration_files(|_| true), tree.ignore_paths()].concat();
     let has_parts =
         |file: &&str| is_kustomization_file(file) || file.rsplit('/').next() == Some("Chart.yaml");
     let folders = files.iter().copied().filter(has_parts).map(parent_of);
