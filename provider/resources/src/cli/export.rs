@@ -77,7 +77,21 @@ pub(super) async fn run(
     Ok(Zeroizing::default())
 }
 
+/// The folder only gets its name when it is complete. A part of an export would look like a whole one.
 async fn write(folder: &Path, files: &[(String, Zeroizing<String>)]) -> std::io::Result<()> {
+    if tokio::fs::try_exists(folder).await? {
+        return Err(std::io::ErrorKind::AlreadyExists.into());
+    }
+    let partial = folder.with_added_extension(format!("partial-{}", std::process::id()));
+    let written = create(&partial, files).await;
+    if written.is_err() {
+        let _ = tokio::fs::remove_dir_all(&partial).await;
+    }
+    written?;
+    tokio::fs::rename(partial, folder).await
+}
+
+async fn create(folder: &Path, files: &[(String, Zeroizing<String>)]) -> std::io::Result<()> {
     let mut builder = tokio::fs::DirBuilder::new();
     let mut options = tokio::fs::OpenOptions::new();
     #[cfg(unix)]
@@ -95,4 +109,22 @@ async fn write(folder: &Path, files: &[(String, Zeroizing<String>)]) -> std::io:
         file.sync_all().await?;
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_failed_export_leaves_nothing_and_can_be_repeated() {
+        let parent = tempfile::tempdir().unwrap();
+        let folder = parent.path().join("export/");
+        let files = ["first", "missing/second"].map(|name| (name.to_owned(), Zeroizing::default()));
+        assert!(write(&folder, &files).await.is_err());
+        assert_eq!(parent.path().read_dir().unwrap().count(), 0);
+
+        write(&folder, &files[..1]).await.unwrap();
+        assert!(folder.join("first").is_file());
+        assert!(write(&folder, &[]).await.is_err());
+    }
 }

@@ -152,6 +152,14 @@ pub(super) async fn show(
     report(&fleet.root, environment, region, Some(&plans), &base, args).await
 }
 
+/// A link or a device, such as `/dev/stdout`, must not be replaced.
+fn save(file: &Path, json: &str) -> std::io::Result<()> {
+    match file.symlink_metadata() {
+        Ok(existing) if !existing.is_file() => std::fs::write(file, json),
+        _ => user_files::replace(file, json.as_bytes(), user_files::Content::Ordinary),
+    }
+}
+
 async fn base(root: &Path, environment: &Environment, args: &ReportArgs) -> Result<String> {
     match &args.base {
         Some(base) => Ok(base.clone()),
@@ -202,9 +210,9 @@ async fn report(
     }
     preview.notes.extend(refusals.clone());
     if let Some(file) = &args.out {
-        tokio::fs::write(file, preview::render(&preview, Format::Json)?)
-            .await
-            .map_err(|error| Error::file("write", file, error))?;
+        let (file, json) = (file.clone(), preview::render(&preview, Format::Json)?);
+        blocking(move || save(&file, &json).map_err(|error| Error::file("write", &file, error)))
+            .await?;
     }
     print(&preview::render(&preview, args.output)?);
     if args.comment {
