@@ -44,7 +44,7 @@ spec:
           command: [tini, -g, --, /agent/fdb-agent, gate, /memory/gate.json]
           env:
             - name: REGION
-              value: ${REGION}
+              value: ${QUOTE:="}${REGION}${QUOTE:="}
           ports:
             - name: http
               containerPort: 8080

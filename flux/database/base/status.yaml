@@ -62,7 +62,7 @@ spec:
           command: [tini, -g, --, /agent/fdb-agent, status, /epochs]
           env:
             - name: REGION
-              value: ${REGION}
+              value: ${QUOTE:="}${REGION}${QUOTE:="}
             - name: CLIENT_LIBRARIES
               value: /var/run/fdb-libraries
             - name: FDB_CLUSTER_FILE

@@ -28,7 +28,7 @@ spec:
           responseHeaderModifier:
             set:
               - name: inferadb-region
-                value: ${REGION}
+                value: ${QUOTE:="}${REGION}${QUOTE:="}
       backendRefs:
         - name: inferadb-engine
           port: 8080

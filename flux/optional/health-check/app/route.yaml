@@ -24,7 +24,7 @@ spec:
           responseHeaderModifier:
             set:
               - name: inferadb-region
-                value: ${REGION}
+                value: ${QUOTE:="}${REGION}${QUOTE:="}
       backendRefs:
         - name: ${APP_SERVICE}
           namespace: ${APP}

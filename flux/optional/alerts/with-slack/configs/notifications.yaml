@@ -23,7 +23,7 @@ spec:
   eventSeverity: info
   eventMetadata:
     cluster: ${CLUSTER_NAME}
-    region: ${REGION}
+    region: ${QUOTE:="}${REGION}${QUOTE:="}
     cloud: ${PROVIDER_TYPE}
     home: ${HOME_CLOUD} # where to look if secrets or certificates fail
     role: ${DATABASE_ROLE} # a failure in a standby region affects no client

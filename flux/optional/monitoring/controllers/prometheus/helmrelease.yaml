@@ -85,7 +85,7 @@ spec:
         externalLabels:
           cluster: ${CLUSTER_NAME}
           environment: ${ENVIRONMENT}
-          region: ${REGION}
+          region: ${QUOTE:="}${REGION}${QUOTE:="}
         # Select all monitors and rules, not only those of this release.
         podMonitorSelectorNilUsesHelmValues: false
         serviceMonitorSelectorNilUsesHelmValues: false

@@ -30,7 +30,7 @@ spec:
           containers:
             - name: check
               image: public.ecr.aws/aws-cli/aws-cli:2.36.7 # for its Bash, curl and jq
-              command: [bash, /scripts/check.sh, /oauth, "${ENVIRONMENT}", "${REGION}"]
+              command: [bash, /scripts/check.sh, /oauth, "${ENVIRONMENT}", '${QUOTE:="}${REGION}${QUOTE:="}']
               resources:
                 requests:
                   cpu: 5m
