@@ -120,8 +120,8 @@ impl Environment {
         writing::change(root, files, obsolete)
     }
 
-    /// Flux substitutes these names without quotes, so a region `no` would become `false` in its
-    /// cluster. A deployed region cannot be renamed, so it keeps its name.
+    /// Flux substitutes these names without quotes, so a region `no` would become `false` in an
+    /// app's manifests. A deployed region cannot be renamed, so the platform's manifests add quotes.
     fn check_new_names(&self) -> Result<()> {
         let name = self.name();
         let is_new = |region: &&str| !self.tree.has_file(&applied_file(name, region));

@@ -1,9 +1,11 @@
 //! Commands neither damage nor misread what a user has written.
 
 use std::fs;
-use std::process::Stdio;
+use std::process::{Command, Stdio};
 
 use inferadb_environment::Draft;
+use inferadb_fleet::repository::tree::Tree;
+use regex::Regex;
 use serde_json::json;
 
 use super::user::User;
@@ -145,4 +147,53 @@ fn plans_the_change_that_removes_a_second_document() {
     user.repo.commit();
     user.repo.write(FILE, &text);
     user.succeeds("plan qa --offline --base HEAD");
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn a_deployed_region_called_no_stays_text() {
+    let user = User::new();
+    let options = "--components monitoring --set alerts.slack=true --region-name norway";
+    user.init_for_apps("trial", "digitalocean", options);
+    user.succeeds(&create("shop"));
+    for (path, text) in user.files() {
+        fs::remove_file(user.repo.path().join(&path)).unwrap();
+        let [path, text] = [path, text].map(|text| text.replace("norway", "no"));
+        let text = text.replace("active_region: no", "active_region: 'no'");
+        user.repo.write(&path, &text);
+    }
+    user.deploy();
+    let objects = json!(user.objects("qa-no").0).to_string();
+    assert!(objects.contains(r#""region":"no""#) && objects.contains(r#""value":"no""#));
+
+    let tree = Tree::from_folder(user.product.path()).unwrap();
+    let whole_value = Regex::new(r#"(?m)(: |- |, |\[)["']?\$\{REGION\}["']?( #|$|,|\])"#).unwrap();
+    for path in tree.files_below("flux") {
+        assert!(!whole_value.is_match(&tree.text(path).unwrap()), "{path}");
+    }
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn reads_only_a_sample_of_unrelated_data() {
+    let user = User::with("trial");
+    for number in 0..300 {
+        for extension in ["json", "yaml"] {
+            let path = format!("fixtures/{number:03}.{extension}");
+            user.repo.write(&path, &format!("[{path:?}]"));
+        }
+    }
+    user.repo.commit();
+    // Reading one of these files in the commit would fail the command.
+    for path in ["fixtures/001.json", "fixtures/001.yaml"] {
+        let mut git = Command::new("git");
+        git.args(["hash-object", path])
+            .current_dir(user.repo.path());
+        let id = String::from_utf8(git.output().unwrap().stdout).unwrap();
+        let object = format!(".git/objects/{}/{}", &id[..2], id[2..].trim_end());
+        fs::remove_file(user.repo.path().join(object)).unwrap();
+    }
+    user.succeeds("diff HEAD --skip-rule schema-missing");
+    user.succeeds("plan qa --offline --base HEAD --out plan.json");
+    assert!(user.yaml("plan.json").is_object());
 }
