@@ -25,12 +25,19 @@ const COMMANDS: [&str; 3] = [
 /// The gateway serves at most 60 hosts, so the other apps get none.
 const MAX_HOSTS: usize = 50;
 
+/// Files that no cluster reads: a title, their number, their size, and their extensions.
+const UNRELATED: [(&str, usize, usize, [&str; 3]); 2] = [
+    ("300 MB", 15, 20_000_000, ["bin", "json", "yaml"]),
+    ("50,000", 50_000, 10, ["go", "json", "yaml"]),
+];
+
 pub(crate) fn measure(results: &mut Results) {
     let small = Environment::with_apps(3);
     let large = Environment::with_apps(100);
-    let with_media = Environment::with_apps(3).with_unrelated_files(15, 20_000_000);
-    let with_sources = Environment::with_apps(3).with_unrelated_files(50_000, 10);
-    let all = [&small, &large, &with_media, &with_sources];
+    let [with_dumps, with_sources] = UNRELATED.map(|(_, count, size, extensions)| {
+        Environment::with_apps(3).with_unrelated_files(count, size, &extensions)
+    });
+    let all = [&small, &large, &with_dumps, &with_sources];
     let mut times = all.map(|_| COMMANDS.map(|_| Vec::new()));
     for _ in 0..ROUNDS {
         for (environment, times) in all.iter().zip(&mut times) {
@@ -39,18 +46,22 @@ pub(crate) fn measure(results: &mut Results) {
             }
         }
     }
-    let [small, large, with_media, with_sources] =
-        times.map(|commands| commands.map(|mut times| median(&mut times)));
-    for (apps, [validate, diff, plan]) in [(3, small), (100, large)] {
+    let times = times.map(|commands| commands.map(|mut times| median(&mut times)));
+    for (apps, [validate, diff, plan]) in [3, 100].into_iter().zip(times) {
         println!("\nAn environment with {apps} apps, after a change of one image tag");
         results.time("flux inferadb validate", validate);
         results.time("flux inferadb diff", diff);
         results.compare("flux inferadb plan --offline", plan, "diff", diff, 1.3);
+        if apps == 3 {
+            results.check(plan.as_secs_f64(), "a second", 1.0);
+        }
     }
-    for (title, times) in [("300 MB", with_media), ("50,000", with_sources)] {
+    for (((title, ..), environment), own) in UNRELATED.iter().zip(&all[2..]).zip(&times[2..]) {
         println!("\nThe environment with 3 apps, and {title} of unrelated files");
-        for ((command, time), without) in COMMANDS.iter().zip(times).zip(small) {
-            results.compare(command, time, "without them", without, 1.2);
+        for ((command, time), without) in COMMANDS.iter().zip(own).zip(times[0]) {
+            results.compare(command, *time, "the time without them", without, 1.2);
+            let ratio = environment.memory(command) / small.memory(command);
+            results.check(ratio, "the memory without them", 1.2);
         }
     }
 }
@@ -97,12 +108,12 @@ impl Environment {
         fs::write(file(name, "kustomization.yaml"), list).unwrap();
     }
 
-    fn with_unrelated_files(self, count: usize, size: usize) -> Self {
-        for number in 0..count {
+    fn with_unrelated_files(self, count: usize, size: usize, extensions: &[&str]) -> Self {
+        for (number, extension) in (0..count).zip(extensions.iter().cycle()) {
             let folder = self.path(&format!("unrelated/{}", number / 100));
             fs::create_dir_all(&folder).unwrap();
             let content = (number % 100).to_string() + &"x".repeat(size);
-            fs::write(folder.join(format!("{number}.txt")), content).unwrap();
+            fs::write(folder.join(format!("{number}.{extension}")), content).unwrap();
         }
         self.commit("unrelated");
         self
@@ -124,6 +135,17 @@ impl Environment {
 
     fn time(&self, line: &str) -> Duration {
         cpu_time(self.prepare(timed(PLUGIN).args(line.split_whitespace())))
+    }
+
+    /// Returns the peak memory of the largest process, in KiB. It needs GNU time.
+    fn memory(&self, line: &str) -> f64 {
+        let file = self.0.path().join("memory");
+        let mut time = Command::new("time");
+        time.args(["--format=%M", "--output"])
+            .arg(&file)
+            .arg(PLUGIN);
+        output(self.prepare(time.args(line.split_whitespace())));
+        fs::read_to_string(file).unwrap().trim().parse().unwrap()
     }
 
     fn prepare<'c>(&self, command: &'c mut Command) -> &'c mut Command {

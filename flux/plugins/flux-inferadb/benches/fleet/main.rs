@@ -113,8 +113,7 @@ fn compare_with_flate(title: &str, repository: &Repository, results: &mut Result
     );
     let [theirs, ours] = [their_diffs, our_diffs].map(|mut times| median(&mut times));
     results.time("flate diff of one file", theirs);
-    results.time("flux inferadb diff of one file", ours);
-    println!("    {:.2} × flate", ours.div_duration_f64(theirs));
+    results.compare("flux inferadb diff of one file", ours, "flate", theirs, 0.5);
 }
 
 fn median(times: &mut [Duration]) -> Duration {
@@ -143,7 +142,10 @@ impl Results {
         limit: f64,
     ) {
         self.time(what, time);
-        let ratio = time.as_secs_f64() / other_time.as_secs_f64();
+        self.check(time.div_duration_f64(other_time), other, limit);
+    }
+
+    fn check(&mut self, ratio: f64, other: &str, limit: f64) {
         let is_met = ratio <= limit;
         self.failed += usize::from(!is_met);
         println!(
