@@ -237,7 +237,7 @@ impl Cluster {
     /// Returns `None` for a folder that is not that of an environment.
     fn read(root: &Path, folder: &str) -> Result<Option<Self>> {
         let path = root.join(folder).join(ClusterFile::NAME);
-        let file = match std::fs::read_to_string(&path) {
+        let file = match user_files::read(&path) {
             Ok(text) => Some(ClusterFile::parse(&path.to_string_lossy(), &text)?),
             Err(error) if error.kind() == ErrorKind::NotFound => {
                 let tree = Tree::from_folder(root).map_err(EnvironmentError::from)?;

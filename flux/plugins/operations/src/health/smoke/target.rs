@@ -190,9 +190,10 @@ impl Endpoint {
         let (certificates, trust_source) = if let Some(path) = &args.ca_file {
             let pem = tokio::fs::read(path)
                 .await
+                .and_then(|bytes| Ok(user_files::decode(&bytes)?))
                 .map_err(|error| Error::file("read", path, error))?;
             (
-                certificates::from_pem(&pem),
+                certificates::from_pem(pem.as_bytes()),
                 format!("`{}`", path.display()),
             )
         } else if !url.is_tls {
