@@ -20,7 +20,13 @@ pub(crate) fn read(repository: &Tree) -> Result<Node> {
             kind: Kind::Null,
         });
     }
-    let settings = yaml::parse_one(&repository.text(FILE)?).map_err(|source| Error::Yaml {
+    let text = repository.text(FILE)?;
+    let mut settings = yaml::parse_strict(&text);
+    // A second document or a repeated key in a commit must not fail the change that removes it.
+    if settings.is_err() && repository.is_commit() {
+        settings = yaml::parse_one(&text);
+    }
+    let settings = settings.map_err(|source| Error::Yaml {
         path: FILE.to_owned(),
         source,
     })?;

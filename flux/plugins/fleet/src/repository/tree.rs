@@ -228,6 +228,10 @@ impl Tree {
         }
     }
 
+    pub(crate) fn is_commit(&self) -> bool {
+        self.commit.is_some()
+    }
+
     pub(crate) fn from_memory(files: impl IntoIterator<Item = (String, Vec<u8>)>) -> Self {
         let files = files.into_iter();
         let files = files.map(|(path, content)| File::Memory(path.into(), content.into()));

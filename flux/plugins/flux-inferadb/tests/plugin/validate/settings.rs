@@ -152,3 +152,21 @@ fn the_settings_name_only_files_of_the_repository() {
         );
     }
 }
+
+#[test]
+#[ignore = "needs kustomize"]
+fn drops_no_setting_silently() {
+    let repo = repo("ConfigMap");
+    repo.write("app/a.yaml", &config_map("a", "zone: a"));
+    for (text, message) in [
+        ("strict: false\n---\nstrict: true\n", "a second document"),
+        ("strict: true\nstrict: false\n", "set twice"),
+    ] {
+        repo.write(SETTINGS, text);
+        let ran = repo.run(&["validate"]);
+        assert!(ran.code == 2 && ran.err.contains(message), "{ran:?}");
+    }
+    repo.commit();
+    repo.write(SETTINGS, "strict: false\n");
+    assert_eq!(repo.run(&["diff", "HEAD"]).code, 0);
+}
