@@ -72,6 +72,20 @@ fn read(text: &str, dialect: Dialect) -> Result<(Vec<Node>, Option<usize>), Yaml
         };
         Ok((parser.documents()?, parser.duplicate_key))
     })
+    .map_err(|error| no_break_space(text, error.line).unwrap_or(error))
+}
+
+/// Text from a web page can have a no-break space where YAML needs a space. No editor shows the
+/// difference, and the parser fails in that line or the next one.
+fn no_break_space(text: &str, failed_line: usize) -> Option<YamlError> {
+    let lines = (1..=failed_line).zip(text.lines());
+    let (number, _) = lines
+        .skip(failed_line.saturating_sub(2))
+        .find(|(_, line)| {
+            line.trim_start_matches([' ', '-']).starts_with('\u{a0}') || line.contains(":\u{a0}")
+        })?;
+    let message = "this line has a no-break space (U+00A0). Replace it with a space.";
+    Some(YamlError::new(number, message))
 }
 
 struct Parser<'e, 't> {
@@ -293,6 +307,18 @@ mod tests {
         ] {
             assert_eq!(parse_strict(text).map_err(|error| error.line), Err(3));
         }
+    }
+
+    #[test]
+    fn names_a_no_break_space() {
+        for text in ["a: b\nc:\u{a0}d\ne: f\n", "# a\nc:\u{a0}d\ne: f\n"] {
+            let error = parse(text).unwrap_err();
+            assert!(
+                error.line == 2 && error.message.contains("no-break"),
+                "{error}"
+            );
+        }
+        assert!(parse("a: 'b:\u{a0}c'").is_ok());
     }
 
     #[test]

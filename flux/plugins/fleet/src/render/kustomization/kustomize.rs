@@ -122,6 +122,10 @@ fn clean_up(message: &str, root: &Path) -> String {
     {
         return OUTSIDE.to_owned();
     }
+    // Kustomize joins the earlier names of an object with commas, and crashes when it splits them.
+    if message.contains("panic: number of previous names") {
+        return "a name or a namespace contains a comma. Remove the comma.".to_owned();
+    }
     let lines = message.lines().filter(|line| {
         !line.starts_with("# Warning")
             && !line.starts_with("Flag --")

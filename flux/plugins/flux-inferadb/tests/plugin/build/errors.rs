@@ -200,3 +200,18 @@ fn does_not_blame_the_users_of_a_source_whose_kustomization_fails() {
         ran.err
     );
 }
+
+#[test]
+#[ignore = "needs kustomize"]
+fn explains_the_crash_of_kustomize_for_a_comma() {
+    let repo = Repo::new(&[
+        ("clusters/one/apps.yaml", ROOT),
+        (
+            "apps/kustomization.yaml",
+            "namespace: a, b\nresources: [a.yaml]\nconfigMapGenerator: [{name: b}]\n",
+        ),
+        ("apps/a.yaml", CONFIG_MAP),
+    ]);
+    let ran = repo.run(&["build"]);
+    assert!(ran.err.contains("contains a comma"), "{ran:?}");
+}

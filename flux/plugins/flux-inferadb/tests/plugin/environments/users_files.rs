@@ -159,7 +159,7 @@ fn a_deployed_region_called_no_stays_text() {
     for (path, text) in user.files() {
         fs::remove_file(user.repo.path().join(&path)).unwrap();
         let [path, text] = [path, text].map(|text| text.replace("norway", "no"));
-        let text = text.replace("active_region: no", "active_region: 'no'");
+        let text = text.replace(": no\n", ": 'no'\n").replace("[no]", "['no']");
         user.repo.write(&path, &text);
     }
     user.deploy();
