@@ -139,6 +139,7 @@ fn changes(output: &Output) -> usize {
 
 fn files(user: &User) -> BTreeMap<String, String> {
     let mut files = user.files();
-    files.retain(|path, _| !path.starts_with(".inferadb/"));
+    // These folders have working files, which each run writes again.
+    files.retain(|path, _| !path.starts_with(".inferadb/") && !path.contains("/terraform.d/"));
     files
 }
