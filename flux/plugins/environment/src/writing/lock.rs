@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use inferadb_fleet::error::Error;
 use inferadb_terminal::output::print_note;
 
+use super::guard::Guard;
 use super::transaction::Transaction;
 use crate::error::{EnvironmentError, Result};
 
@@ -55,12 +56,14 @@ impl WriteLock {
             root,
             _folder: folder,
         };
-        Transaction::recover(&lock)?;
+        Transaction::recover(&lock.root)?;
         Ok(lock)
     }
 
-    pub(super) fn root(&self) -> &Path {
-        &self.root
+    /// Gives each path its content, in this order. `None` deletes the file.
+    pub(super) fn write(&self, contents: Vec<(String, Option<String>)>) -> Result<()> {
+        let _guard = Guard::start(&self.root);
+        Transaction::run(&self.root, contents)
     }
 }
 
