@@ -4,22 +4,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use holds::{Announcement, Hold, Leaving};
-use serde::{Deserialize, Serialize};
+use holds::{Hold, Leaving};
 
-use crate::observation::{Group, Machine};
+use crate::observation::{Group, Holds, Machine};
 use crate::spec::PoolName;
 use crate::step::{Action, Removal, Step};
 use crate::view::View;
-
-/// What the provider has announced in a cluster, and what the workloads have answered.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Holds {
-    /// `None` if it is missing or cannot be read.
-    pub announcement: Option<Announcement>,
-    /// Each hold by the name of its ConfigMap, or why it cannot be read.
-    pub holders: BTreeMap<String, Result<Hold, String>>,
-}
 
 /// Why a hold keeps a step from beginning.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -33,10 +33,11 @@ pub use semver::Version;
 
 pub use self::addon::{Addon, Addons};
 pub use self::approval::Approval;
-pub use self::departures::{Holds, Objection, Objections};
+pub use self::departures::{Objection, Objections};
 pub use self::identity::{MachineId, Trust};
 pub use self::observation::{
-    Component, ConfigChange, Disk, Etcd, Group, Issuer, Machine, Observation, Phase, Power, Task,
+    Component, ConfigChange, Disk, Etcd, Group, Holds, Issuer, Machine, Observation, Phase, Power,
+    Task,
 };
 pub use self::outline::Outline;
 pub use self::plan::{Plan, PlannedStep, plan};

@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use holds::{Announcement, Hold};
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
 use crate::addon::Addons;
-use crate::departures::Holds;
 use crate::identity::{MachineId, Trust};
 use crate::spec::NodeName;
 use crate::workloads::Workloads;
@@ -54,6 +54,15 @@ pub struct Observation {
     pub misplaced: BTreeSet<MachineId>,
     /// The tasks that the running apply has completed. No API shows them, and each can be repeated.
     pub completed: BTreeSet<Task>,
+}
+
+/// What the provider has announced in a cluster, and what the workloads have answered.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Holds {
+    /// `None` if it is missing or cannot be read.
+    pub announcement: Option<Announcement>,
+    /// Each hold by the name of its ConfigMap, or why it cannot be read.
+    pub holders: BTreeMap<String, Result<Hold, String>>,
 }
 
 /// A step for the whole cluster, which an apply runs at most once.

@@ -9,7 +9,8 @@ use std::ops::ControlFlow::{Break, Continue};
 use holds::Pool;
 
 use super::guards::Rule;
-use crate::departures::{Holds, group_key};
+use crate::departures::group_key;
+use crate::observation::Holds;
 use crate::spec::PoolName;
 use crate::step::Step;
 use crate::view::View;

@@ -4,10 +4,10 @@
 use crate::value::{ConfigValue, Map, value};
 
 use super::context::{Context, cidr_blocks, string_map};
+use super::load_balancers::CONTROL_PLANE_LABEL;
 
 pub(super) const DNS_DOMAIN: &str = "cluster.local";
 pub(super) const KUBE_PRISM_PORT: i64 = 7445;
-pub(super) const CONTROL_PLANE_LABEL: &str = "node-role.kubernetes.io/control-plane";
 const FLANNEL_PORT: i64 = 4789;
 
 /// Generates the documents of every node.

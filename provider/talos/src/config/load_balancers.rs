@@ -1,9 +1,10 @@
-//! The label that keeps the traffic of Services away from a node.
+//! The labels of control-plane nodes, one of which keeps the traffic of Services away.
 
 use crate::value::ConfigValue;
 
 use super::MachineConfig;
-use super::kubernetes_documents::CONTROL_PLANE_LABEL;
+
+pub(crate) const CONTROL_PLANE_LABEL: &str = "node-role.kubernetes.io/control-plane";
 
 /// Label of nodes that are no targets of the load balancers of Services.
 pub const EXCLUDE_FROM_LOAD_BALANCERS: &str =

@@ -39,6 +39,7 @@ pub(crate) use generate::parse_taint;
 pub use generate::{GenerateError, generate};
 pub use immutable_fields::ImmutableFieldError;
 pub use input::{ClusterInput, NodeInput, Role};
+pub(crate) use load_balancers::CONTROL_PLANE_LABEL;
 pub use load_balancers::EXCLUDE_FROM_LOAD_BALANCERS;
 pub(crate) use volumes::user_volumes;
 

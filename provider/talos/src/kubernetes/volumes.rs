@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 use super::client::Node;
 use super::scheduling::{Constraints, NAME_FIELD, Requirement};
 use super::workload_pod::WorkloadPod;
+use crate::config::CONTROL_PLANE_LABEL;
 
-const CONTROL_PLANE_LABEL: &str = "node-role.kubernetes.io/control-plane";
 const HOSTNAME_LABEL: &str = "kubernetes.io/hostname";
 
 /// Where a pod can use a volume.

@@ -10,9 +10,8 @@ use super::{
     Error, Operation,
     wait::{Check, REJECTION_GRACE_PERIOD, first_few},
 };
+use crate::config::CONTROL_PLANE_LABEL;
 use crate::kubernetes::{self, Eviction, Replica};
-
-const CONTROL_PLANE_LABEL: &str = "node-role.kubernetes.io/control-plane";
 
 /// One in this many pods of a controller restarts at a time, like in a rollout of a Deployment.
 const BATCHES: usize = 4;

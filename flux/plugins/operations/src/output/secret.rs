@@ -1,17 +1,11 @@
 //! Text that must not be shown.
 
-use std::fs::DirBuilder;
-use std::os::unix::fs::DirBuilderExt as _;
-use std::path::Path;
 use std::sync::{Mutex, PoisonError};
 
 use inferadb_terminal::error::Error;
 use rand::distr::{Alphanumeric, SampleString as _};
 use serde::{Deserialize, Deserializer};
-use user_files::Content;
 use zeroize::Zeroizing;
-
-use crate::clients::process::blocking;
 
 static CONCEALED: Mutex<Vec<Secret>> = Mutex::new(Vec::new());
 
@@ -57,19 +51,6 @@ impl Secret {
     /// Returns the text.
     pub fn expose(&self) -> &str {
         &self.0
-    }
-
-    /// Writes the text as the line of a new file that only the user can read.
-    pub(crate) async fn write_new(&self, file: &Path) -> Result<(), Error> {
-        let line = Zeroizing::new([self.expose(), "\n"].concat());
-        let file = file.to_owned();
-        blocking(move || {
-            let folder = file.parent().unwrap_or(&file);
-            (DirBuilder::new().recursive(true).mode(0o700).create(folder))
-                .and_then(|()| user_files::create(&file, line.as_bytes(), Content::Secret))
-                .map_err(|error| Error::file("write", &file, error))
-        })
-        .await
     }
 }
 

@@ -1,23 +1,15 @@
 //! Compares kube-proxy, CoreDNS and the network plugin with a spec.
 
 use planner::{Addon, Addons, ConfigChange, Version};
-use serde::{Deserialize, Serialize};
 use talos::config::MachineConfig;
-use talos::kubernetes::{Error, InstalledCilium, KubernetesClient};
+use talos::kubernetes::{Error, KubernetesClient};
 use tf_provider::Diagnostics;
 
 use super::compare::Comparison;
 use super::configs::{comparable, specified_config};
+use super::facts::AddonFacts;
 use crate::cilium;
 use crate::cluster::spec::planning::semver;
-
-/// What Kubernetes says about the add-ons.
-#[derive(Clone, Default, Serialize, Deserialize)]
-pub(crate) struct AddonFacts {
-    /// The add-ons that an apply has marked as outdated, and not updated yet.
-    pub(crate) marked: Addons,
-    cilium: Option<InstalledCilium>,
-}
 
 /// Returns the name under which a cluster stores the mark of an add-on.
 pub(crate) fn mark_of(addon: Addon) -> &'static str {

@@ -5,27 +5,12 @@
 
 use std::collections::BTreeMap;
 
-use planner::{Component, ConfigChange, Etcd, Observation, Trust};
-use serde::{Deserialize, Serialize};
+use planner::{ConfigChange, Etcd, Observation, Trust};
 use tf_provider::Diagnostics;
 
-use super::facts::{Facts, LostMember, MachineFacts};
+use super::facts::{Facts, LostMember, MachineFacts, UnfinishedChange};
 use crate::cluster::access::keyring::Keyring;
 use crate::cluster::spec::cluster::Spec;
-
-/// How a machine can differ from the state after a failed apply. It has nothing secret.
-///
-/// The state keeps its attributes until an apply succeeds, so they no longer say what a machine
-/// runs. For example, a patch has broken general-0, and the user reverts it. A plan that assumed the
-/// state's config would show no reboot, and each apply would stop before the reboot that repairs
-/// the node.
-#[derive(Clone, Serialize, Deserialize)]
-pub(crate) struct UnfinishedChange {
-    /// The most that the failed applies had to do for its config.
-    config: ConfigChange,
-    restarts_api_server: bool,
-    components: BTreeMap<Component, String>,
-}
 
 impl UnfinishedChange {
     /// What is assumed for a machine that no apply has observed. It can have booted without its

@@ -3,14 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use planner::listed::{Answer, InventoryEntry};
-use planner::{Etcd, Holds, NodeName, PoolName};
+use planner::{Addons, Component, ConfigChange, Etcd, Holds, NodeName, PoolName};
 use serde::{Deserialize, Serialize};
 use talos::config::MachineConfig;
+use talos::kubernetes::InstalledCilium;
 use talos::version::TalosVersion;
 use zeroize::Zeroizing;
 
-use super::addons::AddonFacts;
-use super::assumed::UnfinishedChange;
 use super::workloads::WorkloadFacts;
 use crate::cluster::access::listed::entry_in;
 
@@ -41,6 +40,14 @@ pub(crate) struct Facts {
     /// remove them, because they are not in the state.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) attempted_paths: BTreeSet<String>,
+}
+
+/// What Kubernetes says about the add-ons.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct AddonFacts {
+    /// The add-ons that an apply has marked as outdated, and not updated yet.
+    pub(crate) marked: Addons,
+    pub(super) cilium: Option<InstalledCilium>,
 }
 
 #[derive(Clone, Copy, Serialize, Deserialize)]
@@ -76,6 +83,20 @@ pub(crate) struct MachineFacts {
     /// What a failed apply has left, for plans that cannot ask the machine.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) unfinished: Option<UnfinishedChange>,
+}
+
+/// How a machine can differ from the state after a failed apply. It has nothing secret.
+///
+/// The state keeps its attributes until an apply succeeds, so they no longer say what a machine
+/// runs. For example, a patch has broken general-0, and the user reverts it. A plan that assumed the
+/// state's config would show no reboot, and each apply would stop before the reboot that repairs
+/// the node.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct UnfinishedChange {
+    /// The most that the failed applies had to do for its config.
+    pub(super) config: ConfigChange,
+    pub(super) restarts_api_server: bool,
+    pub(super) components: BTreeMap<Component, String>,
 }
 
 #[derive(Clone, Serialize, Deserialize)]

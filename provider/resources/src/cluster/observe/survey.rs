@@ -16,9 +16,9 @@ use talos::kubernetes::{KubernetesClient, Node, Workloads};
 use tf_provider::Diagnostic;
 use tokio::time::timeout;
 
-use super::addons::{AddonFacts, read_addons};
+use super::addons::read_addons;
 use super::etcd::{Candidate, EtcdReport, Membership};
-use super::facts::{Facts, GroupFacts, KubernetesFacts, MachineFacts, TalosFacts};
+use super::facts::{AddonFacts, Facts, GroupFacts, KubernetesFacts, MachineFacts, TalosFacts};
 use super::holds::read_holds;
 use super::journal::SavedNodes;
 use super::talos_node::read_talos;

@@ -8,9 +8,8 @@ use talos::config::MachineConfig;
 use talos::secrets::SecretsBundle;
 use tf_provider::Value;
 
-use super::addons::AddonFacts;
 use super::compare::Comparison;
-use super::facts::{Facts, KubernetesFacts, MachineFacts, TalosFacts};
+use super::facts::{AddonFacts, Facts, KubernetesFacts, MachineFacts, TalosFacts};
 use super::journal::{Journal, SavedNode};
 use crate::cluster::access::keyring::Keyring;
 use crate::cluster::model::fixture::configured;

@@ -14,7 +14,7 @@ use crate::clients::variables;
 use crate::deployment::{Deployment, account};
 use crate::output::progress::{Poll, Step, wait_until};
 use crate::output::prompt;
-use crate::output::secret::Secret;
+use crate::secrets::key_file;
 
 /// DigitalOcean does not say how soon Spaces accepts a new key.
 const ACTIVATION_TIMEOUT: Duration = Duration::from_mins(2);
@@ -70,7 +70,7 @@ pub(super) async fn offer(deployment: &Deployment) -> Result<bool> {
         id: new.id,
         secret: new.secret.expose().to_owned().into(),
     };
-    if let Err(error) = Secret::from(key.text().to_string()).write_new(&file).await {
+    if let Err(error) = key_file::create(&file, &key.text().to_string().into()).await {
         api.delete_key(&key.id).await?;
         return Err(error);
     }

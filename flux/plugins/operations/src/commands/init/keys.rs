@@ -12,6 +12,7 @@ use zeroize::Zeroizing;
 use crate::clients::process::blocking;
 use crate::output::prompt;
 use crate::output::secret::Secret;
+use crate::secrets::key_file;
 use crate::secrets::secret_store::age;
 
 /// Returns the public key of the user's first age key. Generates one if there is none.
@@ -70,7 +71,7 @@ fn no_home() -> Error {
 
 /// Writes a new file that only the user can read, and waits until the user has a copy.
 async fn store(file: &Path, key: &Secret, name: &str, protected: &str) -> Result<()> {
-    key.write_new(file).await?;
+    key_file::create(file, key).await?;
     print_message(&format!(
         "Your new {name} is in `{}`. Without this key, nobody can read {protected}.",
         file.display()

@@ -43,6 +43,9 @@ pub(crate) async fn run(args: &SecretsArgs) -> Result<Status> {
     match &args.action {
         Action::Set(args) => Box::pin(set::run(args)).await,
         Action::List(args) => Box::pin(list::run(args)).await,
+        Action::Rotate(args) if issued::is_issued(&args.key) => {
+            Box::pin(issued::rotate(args)).await
+        }
         Action::Rotate(args) => Box::pin(rotate::run(args)).await,
         Action::Export(args) => Box::pin(export::run(args)).await,
         Action::Import(args) => Box::pin(import::run(args)).await,

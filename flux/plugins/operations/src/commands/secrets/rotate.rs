@@ -9,7 +9,7 @@ use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::{print_error, print_message};
 use serde::Serialize;
 
-use super::{change, issued};
+use super::change;
 use crate::clients::inventory::{Fleet, RepositoryArgs};
 use crate::clients::provider::Provider;
 use crate::deployment::account;
@@ -113,9 +113,6 @@ impl Report for Rotated<'_> {
 }
 
 pub(super) async fn run(args: &RotateArgs) -> Result<Status> {
-    if issued::is_issued(&args.key) {
-        return Box::pin(issued::rotate(args)).await;
-    }
     let entry = change::entry(&args.environment, &args.key)?;
     let fleet = Fleet::open(&args.repository)?;
     let environment = args.environment.as_str();

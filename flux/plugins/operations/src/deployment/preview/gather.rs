@@ -1,38 +1,22 @@
 //! Builds a report from Terraform's plans, and from the repository before and after the change.
 
 use std::collections::BTreeSet;
-use std::path::Path;
 
 use inferadb_environment::{Environment, EnvironmentError, Region, Release, Step};
 use inferadb_fleet::repository::tree::Tree;
 use inferadb_terminal::error::Result;
 use sha2::{Digest as _, Sha256};
 
-use super::report::{Cost, Format, NodeChange, Preview, RegionChanges};
+use super::report::{Cost, NodeChange, Preview, RegionChanges};
+use super::request::Request;
 use super::resources::RootChanges;
 use super::text::budget_warning;
 use super::{notes, objects};
 use crate::clients::git::{BRANCH, Checkout, Draft};
 use crate::clients::process::blocking;
-use crate::deployment::Plans;
 
 /// The folders from which an environment and its cost follow.
 const SETTINGS: [&str; 4] = ["environments", "flux", "patches", "terraform"];
-
-/// What a report is about.
-pub(crate) struct Request<'a> {
-    pub(crate) root: &'a Path,
-    pub(crate) environment: &'a Environment,
-    /// `None` for all regions.
-    pub(crate) region: Option<&'a str>,
-    /// `None` for a report without credentials.
-    pub(crate) plans: Option<&'a Plans<'a>>,
-    /// The revision that the clusters sync. Without it, the report is only about Terraform.
-    pub(crate) base: Option<&'a str>,
-    pub(crate) format: Format,
-    /// Whether `diff` downloads the charts and schemas that it lacks.
-    pub(crate) downloads: bool,
-}
 
 pub(crate) async fn gather(request: &Request<'_>) -> Result<Preview> {
     let &Request {

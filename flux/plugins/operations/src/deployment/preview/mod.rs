@@ -7,13 +7,15 @@ mod gather;
 mod notes;
 mod objects;
 mod report;
+mod request;
 mod resources;
 mod text;
 
 pub(crate) use data_loss::unaccepted_loss;
 pub(crate) use database_upgrade::check as check_database_upgrade;
-pub(crate) use gather::{Request, gather, inputs_digest};
+pub(crate) use gather::{gather, inputs_digest};
 pub(crate) use notes::{PAGES_NOBODY, exposure, lost_access, outdated_branch, removals};
 pub(crate) use report::{Format, Preview, RegionChanges};
+pub(crate) use request::Request;
 pub(crate) use resources::{RootChanges, check_rollouts};
 pub(crate) use text::{budget_warning, render};

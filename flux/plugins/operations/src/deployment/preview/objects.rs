@@ -8,8 +8,8 @@ use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::print_message;
 use serde_json::json;
 
-use super::gather::Request;
 use super::report::{Format, ObjectChanges};
+use super::request::Request;
 use crate::clients::process::{Line, Program};
 use crate::output::progress::Step;
 

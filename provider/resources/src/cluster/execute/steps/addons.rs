@@ -8,7 +8,8 @@ use tf_provider::{Diagnostic, Diagnostics};
 use super::controller::INVENTORY_SINCE;
 use crate::cluster::execute::errors::short_wait_error;
 use crate::cluster::execute::run::Context;
-use crate::cluster::observe::addons::{AddonFacts, installs, mark_of, read_addons};
+use crate::cluster::observe::addons::{installs, mark_of, read_addons};
+use crate::cluster::observe::facts::AddonFacts;
 
 pub(crate) async fn mark_addons(cx: &Context<'_>) -> Result<(), Diagnostics> {
     let addons = cx.observed.observation.outdated_addons();
