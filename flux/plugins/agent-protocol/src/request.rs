@@ -19,6 +19,12 @@ pub enum Request {
         /// The region of this pod, whose echo gives the age of a copy.
         region: String,
     },
+    /// Print the latest health of the database as JSON.
+    Health {
+        /// The page `/health` of `status`.
+        #[arg(default_value = "http://127.0.0.1:8080/health")]
+        url: String,
+    },
     /// Change a database, if it is still as it was observed. Exits with 75 if not.
     Step(Step),
     /// Check that a standby has the data of the active database.

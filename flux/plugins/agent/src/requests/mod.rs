@@ -10,6 +10,7 @@ use inferadb_agent_protocol::Request;
 
 use crate::context::Context;
 use crate::database::Database;
+use crate::http::{cluster_client, fetch};
 
 /// Returns the exit code.
 pub(crate) async fn answer(context: &Context, request: Request) -> Result<u8> {
@@ -23,6 +24,7 @@ pub(crate) async fn answer(context: &Context, request: Request) -> Result<u8> {
             let state = state::read(Database::new(context, &cluster_file), region).await?;
             serde_json::to_string(&state)?
         }
+        Request::Health { url } => fetch(cluster_client()?.get(url)).await?,
         Request::Compare { original, copy } => {
             let [original, copy] = [&original, &copy].map(|it| Database::new(context, it));
             compare::standby(original, copy).await?

@@ -7,6 +7,7 @@
 //! | `/drain` | whether a database node may go down, for the drain guard |
 //! | `/drain/log` | whether a log process, which can be a coordinator, may stop |
 //! | `/report` | the free space and the ties to other regions, for the holder |
+//! | `/health` | the health of the database, for the plugin |
 //! | `/metrics` | the status of the database. The operator has none of backups and replication |
 //! | `/live` | nothing. It fails once the client library has hung for two minutes |
 //!
@@ -21,6 +22,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use anyhow::Result;
+use inferadb_agent_protocol::HealthReport;
 use serde_json::Value as Json;
 use x509_parser::pem::parse_x509_pem;
 
@@ -65,15 +67,18 @@ pub(crate) async fn run(context: &Context, listen: SocketAddr, epochs: Epochs) -
     Err(error)
 }
 
+type Latest<T> = Arc<Mutex<Option<T>>>;
+
 #[derive(Clone)]
 pub(crate) struct Pages {
     host: Arc<dyn Host>,
     cluster_file: String,
     pub(crate) health: Health,
     pub(crate) drain_guard: DrainGuard,
-    metrics: Arc<Mutex<Option<String>>>,
+    /// The page for Prometheus, and the same sample for the plugin.
+    metrics: Latest<(String, Option<HealthReport>)>,
     /// With the uptime at which its sample began.
-    report: Arc<Mutex<Option<(Duration, Report)>>>,
+    report: Latest<(Duration, Report)>,
 }
 
 impl Pages {
@@ -100,7 +105,10 @@ impl Pages {
                 let is_recent = now.saturating_sub(time) <= report::MAX_AGE;
                 is_recent.then(|| serde_json::to_string(&report).ok())?
             }
-            "/metrics" => self.metrics.lock().ok()?.clone(),
+            "/metrics" => Some(self.metrics.lock().ok()?.as_ref()?.0.clone()),
+            "/health" => {
+                serde_json::to_string(self.metrics.lock().ok()?.as_ref()?.1.as_ref()?).ok()
+            }
             "/live" => (!self.health.hangs(now)).then(String::new),
             _ => None,
         }
@@ -127,11 +135,12 @@ impl Pages {
         *self.report.lock().unwrap_or_else(PoisonError::into_inner) =
             Report::of(&sample).map(|report| (began, report));
         let metrics = sample.metrics();
-        let page = exposition(&metrics)?;
-        *self.metrics.lock().unwrap_or_else(PoisonError::into_inner) = Some(page);
-        // `flux inferadb status` reads this line from the log.
-        let pairs = metrics.iter().map(|(name, _, it)| format!("{name}={it}"));
-        self.host.print(&pairs.collect::<Vec<_>>().join(" "));
+        let pairs = (metrics.iter()).map(|(name, _, value)| format!("{name}={value}"));
+        let line = pairs.collect::<Vec<_>>().join(" ");
+        let pages = (exposition(&metrics)?, HealthReport::from_metrics(&line));
+        *self.metrics.lock().unwrap_or_else(PoisonError::into_inner) = Some(pages);
+        // The plugin reads this line for a user who may not run programs in the pod.
+        self.host.print(&line);
         status.map(drop)
     }
 

@@ -108,6 +108,22 @@ async fn the_exporter_tells_the_recorded_states_apart() {
 }
 
 #[tokio::test]
+async fn each_field_of_the_health_has_a_value_in_some_state() {
+    let mut reports = Vec::new();
+    for state in ["active", "standby"] {
+        let (pod, _, server) = export(state).await;
+        pod.machine.take_log();
+        let request = format!("health http://{}/health", server.address);
+        reports.push(serde_json::from_str::<Value>(&pod.succeeds(&request).await).unwrap());
+    }
+    for field in reports[0].as_object().unwrap().keys() {
+        let is_set = |report: &Value| !report[field].is_null() && report[field] != false;
+        assert!(reports.iter().any(is_set) || field == "isFenced", "{field}");
+    }
+    assert_eq!(reports[0]["isFenced"], false);
+}
+
+#[tokio::test]
 async fn a_database_that_does_not_exist_yet_spends_no_error_budget() {
     let pod = Pod::new("", "");
     let empty = NamedTempFile::new().unwrap();

@@ -8,6 +8,7 @@ use std::time::SystemTime;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use inferadb_agent_protocol::HealthReport;
 use serde_json::{Value, json};
 use stand_in::{Fault, Services};
 use test_server::{Request, Response, TlsServer};
@@ -178,10 +179,10 @@ impl Production {
     }
 }
 
-/// An API with one node, the database's log, the settings in `REGION.settings`, a Deployment with the
+/// An API with one node, the database's health, the settings in `REGION.settings`, a Deployment with the
 /// image in `REGION.image`, FoundationDB in the version of `REGION.fdb`, a client with `REGION.libraries`,
 /// and a place for the baseline and the store's key. `REGION.database` replaces the FoundationDBCluster,
-/// `REGION.sample` adds to the log, and `REGION.hold` is the database's hold.
+/// `REGION.sample` adds metrics, and `REGION.hold` is the database's hold.
 /// `REGION.readyz` has the checks that fail, and files such as `REGION.nodes` replace those lists.
 struct Api {
     /// The path of the region's files, without an extension.
@@ -192,6 +193,22 @@ struct Api {
 impl Api {
     fn file(&self, extension: &str) -> PathBuf {
         self.files.with_extension(extension)
+    }
+
+    /// The agent of `nyc1` has no command `health` yet.
+    fn has_old_agent(&self) -> bool {
+        self.files.ends_with("nyc1")
+    }
+
+    fn metrics(&self) -> String {
+        let copies = u8::from(!self.file("outdated").exists());
+        let now = SystemTime::UNIX_EPOCH.elapsed().unwrap().as_secs();
+        let more = fs::read_to_string(self.file("sample"));
+        let more = more.map(|it| format!("fdb_status_timestamp_seconds={now} {}", it.trim()));
+        format!(
+            "fdb_status_timestamp_seconds=1 fdb_dr_complete_copy={copies} {}",
+            more.unwrap_or_default()
+        )
     }
 }
 
@@ -263,10 +280,12 @@ impl FakeApi for Api {
                 let libraries = fs::read_to_string(self.file("libraries")).unwrap_or_default();
                 let copy = |version| json!({ "name": format!("fdb-library-{version}") });
                 let copies: Vec<Value> = libraries.split_whitespace().map(copy).collect();
+                let container =
+                    json!({ "name": "foundationdb", "ready": true, "state": { "running": {} } });
                 return Some(vec![json!({
                     "metadata": { "name": "fdb-status" },
                     "spec": { "initContainers": copies },
-                    "status": { "phase": "Running" },
+                    "status": { "phase": "Running", "containerStatuses": [container] },
                 })]);
             }
             _ => return None,
@@ -279,14 +298,14 @@ impl FakeApi for Api {
         fs::read_to_string(self.file("readyz")).ok()
     }
 
+    fn exec(&self, _pod: &str, _container: &str, command: &[String]) -> Value {
+        assert_eq!(command.last().unwrap(), "health");
+        let report = json!(HealthReport::from_metrics(&self.metrics())).to_string();
+        let code = if self.has_old_agent() { 2 } else { 0 };
+        json!({ "code": code, "stdout": report, "stderr": "" })
+    }
+
     fn log(&self) -> Option<String> {
-        let copies = u8::from(!self.file("outdated").exists());
-        let now = SystemTime::UNIX_EPOCH.elapsed().unwrap().as_secs();
-        let more = fs::read_to_string(self.file("sample"));
-        let more = more.map(|it| format!("fdb_status_timestamp_seconds={now} {}", it.trim()));
-        Some(format!(
-            "fdb_status_timestamp_seconds=1 fdb_dr_complete_copy={copies} {}",
-            more.unwrap_or_default()
-        ))
+        self.has_old_agent().then(|| self.metrics())
     }
 }

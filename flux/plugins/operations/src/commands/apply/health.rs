@@ -19,7 +19,7 @@ use crate::clients::dns::DnsArgs;
 use crate::clients::git::Branch;
 use crate::clients::inventory::Cluster;
 use crate::clients::kubernetes::{Kubernetes, Object, kinds};
-use crate::database::Sample;
+use crate::database::read_health;
 use crate::deployment::Deployment;
 use crate::health::external_hosts::Records;
 use crate::health::readiness::{self, Expected};
@@ -70,11 +70,8 @@ pub(super) async fn unfinished(cluster: &Cluster) -> Result<Option<Baseline>> {
 /// apply at that time would put data at risk: the old region has writes that no backup has yet, and
 /// the new region has the only current data.
 pub(super) async fn check_replicates(standby: &Cluster) -> Result<()> {
-    let sample = async { Sample::read(&Kubernetes::connect(standby).await?).await };
-    if sample
-        .await
-        .is_ok_and(|sample| sample.is("fdb_dr_complete_copy"))
-    {
+    let sample = async { read_health(&Kubernetes::connect(standby).await?).await };
+    if sample.await.is_ok_and(|sample| sample.has_complete_copy) {
         return Ok(());
     }
     Err(Error::new(format!(

@@ -7,12 +7,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::clients::inventory::Cluster;
 use crate::clients::kubernetes::{Kubernetes, Object, kinds};
-use crate::database::Sample;
 use crate::database::containers::NAMESPACE;
+use crate::database::read_health;
 use crate::output::progress::{Poll, Step, wait_until};
-
-/// How many nodes can fail without a loss of data.
-const TOLERANCE: &str = "fdb_fault_tolerance_data_nodes";
 
 /// The keys of `status.generations` that name work, from `CheckReconciliation` of the operator.
 const WORK: [(&str, &str); 7] = [
@@ -39,10 +36,10 @@ impl Database {
         let Some(object) = object(cluster, api).await? else {
             return Ok(None);
         };
-        let sample = Sample::read(api).await.ok();
+        let sample = read_health(api).await.ok();
         Ok(Some(Self {
             generation: generation(&object),
-            tolerance: sample.and_then(|sample| sample.whole_number(TOLERANCE)),
+            tolerance: sample.and_then(|sample| sample.tolerated_nodes),
         }))
     }
 
@@ -66,11 +63,11 @@ impl Database {
                 stale = None;
                 return Ok(Poll::Pending(work));
             }
-            let sample = Sample::read(api).await?;
+            let sample = read_health(api).await?;
             if *stale.get_or_insert(sample.time) == sample.time {
                 return Ok(Poll::Pending("its next status".to_owned()));
             }
-            let (now, before) = (sample.whole_number(TOLERANCE), self.tolerance);
+            let (now, before) = (sample.tolerated_nodes, self.tolerance);
             if now >= before {
                 return Ok(Poll::Done(()));
             }

@@ -10,7 +10,7 @@ use tokio::time::Instant;
 use super::monitoring::Monitoring;
 use crate::clients::inventory::{Cluster, Role};
 use crate::clients::kubernetes::{Kind, Kubernetes, Object, kinds};
-use crate::database::Sample;
+use crate::database::{HealthReport, read_health};
 use crate::health::standby::{self, Readiness};
 use crate::output::duration::before;
 
@@ -56,7 +56,7 @@ pub(super) struct Snapshot {
     pub(super) database_ca: Result<Option<Object>>,
     /// The Secret with which Flux reads Git.
     pub(super) git_secret: Result<Option<Object>>,
-    pub(super) database: Result<Sample>,
+    pub(super) database: Result<HealthReport>,
     pub(super) monitoring: Result<Option<Monitoring>>,
     /// `None` unless the cluster is a standby.
     pub(super) standby: Option<Result<Readiness>>,
@@ -99,7 +99,7 @@ impl Snapshot {
                 deadline,
                 api.get(kinds::SECRET, Some("flux-system"), "flux-system")
             ),
-            before(deadline, Sample::read(api)),
+            before(deadline, read_health(api)),
             before(deadline, Box::pin(Monitoring::read(api))),
             join_all(LISTED.iter().map(list)),
         );

@@ -11,7 +11,7 @@ use time::OffsetDateTime;
 use super::consumers::{PRIMARY, Workload};
 use super::{Consumers, Site};
 use crate::clients::kubernetes::{Kind, Object, kinds};
-use crate::database::Sample;
+use crate::database::read_health;
 use crate::output::duration::format_time;
 use crate::output::progress::{Poll, Step, wait_until};
 
@@ -237,9 +237,9 @@ impl Site<'_> {
     async fn await_database(&self, step: &Step, timeout: Duration) -> Result<()> {
         let mut first = None;
         let check = async || {
-            let sample = Sample::read(&self.api).await?;
+            let sample = read_health(&self.api).await?;
             let is_new = sample.time > *first.get_or_insert(sample.time);
-            Ok(if is_new && sample.is_healthy() {
+            Ok(if is_new && sample.is_healthy {
                 Poll::Done(())
             } else {
                 Poll::Pending("waiting until the database is healthy".to_owned())
@@ -250,8 +250,8 @@ impl Site<'_> {
 
     /// Fails unless the database is healthy.
     pub(crate) async fn check_database(&self) -> Result<()> {
-        let problem = match Sample::read(&self.api).await {
-            Ok(sample) if sample.is_healthy() => return Ok(()),
+        let problem = match read_health(&self.api).await {
+            Ok(sample) if sample.is_healthy => return Ok(()),
             Ok(_) => "is not healthy".to_owned(),
             Err(error) => format!("has no known state: {}", error.problem()),
         };

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use crate::clients::inventory::{Cluster, Role};
 use crate::clients::kubernetes::kinds;
-use crate::database::{MAX_BACKUP_LAG, Sample};
+use crate::database::{HealthReport, MAX_BACKUP_LAG};
 use crate::health::standby::{self, Gap, GapState, Need};
 use crate::health::status::model::ProblemKind::{
     Behind, Down, Failing, Full, Invalid, Locked, Missing, Unknown,
@@ -45,7 +45,7 @@ pub(super) fn diagnose(cluster: &Cluster, snapshot: &Snapshot, status: &mut Clus
         ..Database::default()
     };
     match &snapshot.database {
-        Ok(sample) if since(sample.time) <= MAX_SAMPLE_AGE => {
+        Ok(sample) if since(sample.time.into()) <= MAX_SAMPLE_AGE => {
             read(cluster, sample, &mut database, status);
         }
         Ok(sample) => {
@@ -54,7 +54,7 @@ pub(super) fn diagnose(cluster: &Cluster, snapshot: &Snapshot, status: &mut Clus
                 "Database",
                 format!(
                     "its state is unknown: the last status is {} old",
-                    short(since(sample.time))
+                    short(since(sample.time.into()))
                 ),
             );
         }
@@ -116,27 +116,29 @@ fn report_gap(gap: &Gap, status: &mut ClusterStatus) {
     status.error_of(kind, [name], "Standby", cause);
 }
 
-fn read(cluster: &Cluster, sample: &Sample, database: &mut Database, status: &mut ClusterStatus) {
-    if !sample.is("fdb_database_available") {
+fn read(
+    cluster: &Cluster,
+    sample: &HealthReport,
+    database: &mut Database,
+    status: &mut ClusterStatus,
+) {
+    if !sample.is_available {
         database.health = DatabaseHealth::Unavailable;
         return status.error(Down, "Database", "unavailable: it does not answer `fdbcli`");
     }
-    database.health = if sample.is_healthy() {
+    database.health = if sample.is_healthy {
         DatabaseHealth::Healthy
     } else {
         DatabaseHealth::Degraded
     };
-    if !sample.is_healthy() {
+    if !sample.is_healthy {
         status.error(
             Failing,
             "Database",
             "some data has fewer replicas than configured",
         );
     }
-    if let Some(free) = sample
-        .number("fdb_least_free_disk_ratio")
-        .filter(|free| *free < MIN_FREE_DISK)
-    {
+    if let Some(free) = sample.free_disk.filter(|free| *free < MIN_FREE_DISK) {
         status.error(
             Full,
             "Database",
@@ -147,11 +149,9 @@ fn read(cluster: &Cluster, sample: &Sample, database: &mut Database, status: &mu
         );
     }
 
-    database.identity = sample
-        .whole_number("fdb_identity")
-        .map(|identity| format!("{identity:08x}"));
-    database.epoch = sample.whole_number("fdb_epoch");
-    database.fenced = sample.whole_number("fdb_fenced").map(|flag| flag > 0);
+    database.identity = sample.identity.map(|identity| format!("{identity:08x}"));
+    database.epoch = sample.epoch;
+    database.fenced = sample.is_fenced;
     if database.fenced == Some(true) {
         // `copies` reports a fenced database. Its lock and its stopped backup and replication are
         // intended, and no further problems.
@@ -159,7 +159,7 @@ fn read(cluster: &Cluster, sample: &Sample, database: &mut Database, status: &mu
     }
 
     let is_standby = database.role == Some(Role::Standby);
-    if !is_standby && sample.is("fdb_database_locked") {
+    if !is_standby && sample.is_locked {
         status.error(
             Locked,
             "Database",
@@ -168,14 +168,14 @@ fn read(cluster: &Cluster, sample: &Sample, database: &mut Database, status: &mu
     }
 
     let age = sample
-        .duration("fdb_backup_lag_seconds")
-        .map(|lag| lag.saturating_add(since(sample.time)));
+        .backup_lag
+        .map(|lag| lag.saturating_add(since(sample.time.into())));
     database.backup_age_seconds = age.map(|age| age.as_secs());
     match age {
         _ if cluster.backup_bucket().is_none() => {}
-        _ if !sample.is("fdb_backup_workers") => status.error(Missing, "Backup", "no agent runs"),
+        _ if !sample.has_backup_agent => status.error(Missing, "Backup", "no agent runs"),
         _ if is_standby => {}
-        _ if !sample.is("fdb_backup_running") => status.error(Down, "Backup", "stopped"),
+        _ if !sample.is_backup_running => status.error(Down, "Backup", "stopped"),
         Some(age) if age > MAX_BACKUP_LAG => status.error(
             Behind,
             "Backup",
@@ -188,12 +188,12 @@ fn read(cluster: &Cluster, sample: &Sample, database: &mut Database, status: &mu
         ),
     }
 
-    let has_copy = sample.is("fdb_dr_complete_copy");
-    let lag = sample.duration(if is_standby && has_copy {
-        "fdb_heartbeat_age_seconds"
+    let has_copy = sample.has_complete_copy;
+    let lag = if is_standby && has_copy {
+        sample.heartbeat_age
     } else {
-        "fdb_dr_lag_seconds"
-    });
+        sample.replication_lag
+    };
     database.replication_lag_seconds = lag.map(|lag| lag.as_secs());
     if let Some(lag) = lag.filter(|lag| *lag > MAX_REPLICATION_LAG) {
         status.error(

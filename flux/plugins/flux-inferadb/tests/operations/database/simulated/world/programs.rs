@@ -75,6 +75,7 @@ impl Databases {
     fn answer(&mut self, pod: usize, site: usize, request: Request) -> Answer {
         match request {
             Request::State { .. } => Ok(serde_json::to_string(&self.state(site)).unwrap()),
+            Request::Health { .. } => require(false, "There is no status yet."),
             Request::Step(step) => self.step(pod, site, &step),
             Request::Compare { .. } => require(
                 self.sites[site].data.writes == self.sites[pod].data.writes,
