@@ -13,6 +13,7 @@
 //! | `CLUSTER.error`, `record.error` | the last words of a crash |
 //! | `CLUSTER.hangs` | nothing: requests get no reply |
 //! | `import-id` | the ID of the finished resource that every create conflicts with |
+//! | `keys` | the keys for buckets that were created, as JSON |
 //! | `record` | the last DNS record that was set |
 //! | `store/KEY` | a secret |
 //! | `meanwhile` | what someone else stores just before the next update of a secret |
@@ -31,14 +32,15 @@ use std::process::ExitCode;
 use std::time::Duration;
 use std::{env, fs};
 
-use clouds::StoredSecret;
+use clouds::{BucketKey, StoredSecret};
 use provider_requests::account::AccountRequest;
 use provider_requests::cluster::ClusterRequest;
 use provider_requests::general::GeneralRequest;
 use provider_requests::home::{HomeRequest, SetRecord};
 use provider_requests::secrets::SecretsRequest;
 use provider_requests::{
-    ARGUMENTS, MISMATCH_EXIT_CODE, Message, Problem, ProblemKind, Reply, Request as _, VERSION,
+    ARGUMENTS, MISMATCH_EXIT_CODE, Message, NewKey, Problem, ProblemKind, Reply, Request as _,
+    VERSION,
 };
 use serde::de::DeserializeOwned;
 
@@ -90,6 +92,22 @@ fn answer(message: &Message) -> Result<Reply> {
             it.reply(parse(&format!("{}.ingress", it.region))?)
         }
         Message::Home(_, HomeRequest::ListBuckets(it)) => it.reply(Vec::new()),
+        Message::Home(_, HomeRequest::ListKeys(it)) => it.reply(parse("keys")?.unwrap_or_default()),
+        Message::Home(_, HomeRequest::CreateKey(it)) => {
+            let mut keys: Vec<BucketKey> = parse("keys")?.unwrap_or_default();
+            let id = format!("KEY{}", keys.len());
+            keys.push(BucketKey {
+                id: id.clone(),
+                name: it.name.clone(),
+                grants: it.grants.clone(),
+            });
+            fs::write("keys", serde_json::to_string(&keys)?)?;
+            it.reply(NewKey {
+                id,
+                secret: "planted-bucket-key".to_owned().into(),
+            })
+        }
+        Message::Home(_, HomeRequest::GetRecord(it)) => it.reply(Vec::new()),
         Message::Home(_, HomeRequest::CopyState(it)) => it.reply(()),
         Message::Home(location, HomeRequest::SetRecord(it)) => {
             crash_if_asked("record")?;

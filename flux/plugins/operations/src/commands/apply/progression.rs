@@ -261,13 +261,9 @@ impl<'a> Progression<'a> {
                 let unused = deployment.unused_in_home(cluster).await?;
                 unused.delete_records(deployment).await?;
                 unused.delete_keys_and_buckets(deployment).await?;
-                // Terraform can have created a bucket, for a new app or a new release. An app can
-                // also have left its earlier region.
-                let changes = self.environment.changes(&cluster.region).into_iter();
-                let mut keys = changes.map(|change| change.key());
-                if keys.any(|key| key.starts_with("apps") || key.contains("release")) {
-                    Box::pin(deployment.complete_regions()).await?;
-                }
+                // Terraform can have created a bucket, also in an earlier run. An app can also have
+                // left its earlier region.
+                Box::pin(deployment.complete_regions()).await?;
                 format!("Apply the changes of {name}")
             }
             Stage::CleanUp => {
