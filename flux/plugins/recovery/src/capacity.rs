@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The alert `FoundationDBDiskFilling` pages above this share. FoundationDB itself refuses an
@@ -20,8 +21,8 @@ pub struct Volume {
 /// A number of nodes on which a redundancy mode does not work.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct TooFewNodes {
-    mode: String,
-    needed: &'static str,
+    pub(crate) mode: String,
+    pub(crate) needed: &'static str,
 }
 
 impl fmt::Display for TooFewNodes {
@@ -34,24 +35,74 @@ impl fmt::Display for TooFewNodes {
     }
 }
 
-/// Checks that each coordinator of a redundancy mode can have its own node.
-///
-/// # Errors
-///
-/// If the mode does not work on this number of nodes, or is unknown.
-pub fn check_nodes(mode: &str, nodes: usize) -> Result<(), TooFewNodes> {
-    let (fits, needed) = match mode {
-        "single" => (nodes >= 1, "at least 1"),
-        "double" => (nodes >= 3, "at least 3"),
-        "triple" => (nodes >= 5, "at least 5"),
-        "three_data_hall" => (
-            nodes >= 9 && nodes.is_multiple_of(3),
-            "a multiple of 3, at least 9",
-        ),
-        _ => (false, "its previous value"),
-    };
-    let mode = mode.to_owned();
-    fits.then_some(()).ok_or(TooFewNodes { mode, needed })
+/// A redundancy mode of FoundationDB.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Redundancy {
+    /// One copy.
+    Single,
+    /// Survives the loss of a node.
+    Double,
+    /// Survives the loss of two nodes.
+    Triple,
+    /// Survives the loss of a zone and one more node.
+    ThreeDataHall,
+}
+
+impl Redundancy {
+    /// Returns how many nodes can fail without a loss of data.
+    pub const fn tolerated_nodes(self) -> usize {
+        match self {
+            Self::Single => 0,
+            Self::Double => 1,
+            Self::Triple | Self::ThreeDataHall => 2,
+        }
+    }
+
+    /// Returns how often the database stores each key.
+    pub const fn copies(self) -> u64 {
+        self.tolerated_nodes() as u64 + 1
+    }
+
+    /// Returns the name in FoundationDB and in the environment's file.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Single => "single",
+            Self::Double => "double",
+            Self::Triple => "triple",
+            Self::ThreeDataHall => "three_data_hall",
+        }
+    }
+
+    /// Returns `None` for a mode that no environment can have.
+    pub fn from_name(name: &str) -> Option<Self> {
+        let modes = [
+            Self::Single,
+            Self::Double,
+            Self::Triple,
+            Self::ThreeDataHall,
+        ];
+        modes.into_iter().find(|mode| mode.as_str() == name)
+    }
+
+    /// Checks that each coordinator can have its own node.
+    ///
+    /// # Errors
+    ///
+    /// If the mode does not work on this number of nodes.
+    pub fn check_nodes(self, nodes: usize) -> Result<(), TooFewNodes> {
+        let (fits, needed) = match self {
+            Self::Single => (nodes >= 1, "at least 1"),
+            Self::Double => (nodes >= 3, "at least 3"),
+            Self::Triple => (nodes >= 5, "at least 5"),
+            Self::ThreeDataHall => (
+                nodes >= 9 && nodes.is_multiple_of(3),
+                "a multiple of 3, at least 9",
+            ),
+        };
+        let mode = self.as_str().to_owned();
+        fits.then_some(()).ok_or(TooFewNodes { mode, needed })
+    }
 }
 
 /// Why a database cannot shrink.

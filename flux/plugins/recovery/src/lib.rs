@@ -19,7 +19,7 @@ mod rules;
 mod run;
 mod stamp;
 
-pub use capacity::{TooFewNodes, Volume, capacity, check_nodes};
+pub use capacity::{Redundancy, TooFewNodes, Volume, capacity};
 pub use database::{Database, Lease, Operation, Replication, RestoreState, Stage, Version};
 pub use loss::{Doubt, Limit, Loss};
 pub use observation::{Link, Observation, Observed, Region, Role};

@@ -329,7 +329,7 @@ fn database(environment: &Environment, region: &Region) -> Values {
 
 /// Returns the size of one copy of the data, if all storage volumes are full.
 fn restore_test_size(environment: &Environment, region: &Region, volume_size: &str) -> String {
-    let copies = environment.redundancy(region).tolerated_nodes() as u64 + 1;
+    let copies = environment.redundancy(region).copies();
     let gibibytes = volume_size.trim_end_matches("Gi").parse::<u64>().ok();
     let total = gibibytes.map(|it| it.saturating_mul(region.database_nodes().into()));
     total.map_or_else(

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use clouds::ProviderType;
 use inferadb_environment_macros::keys;
+use inferadb_recovery::Redundancy;
 use ipnet::Ipv4Net;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::Deserialize;
@@ -23,7 +24,7 @@ use super::region::{self, Region};
 use super::release::Release;
 use super::risk::Risk;
 use super::scope::Scope;
-use super::workload::{Database, ImageTags, KnownBug, Redundancy, Replicas};
+use super::workload::{Database, ImageTags, KnownBug, Replicas};
 
 /// The format of the files that this plugin writes. The GitOps tree has the number, so that the
 /// plugins of other releases can read it too.

@@ -37,6 +37,7 @@ pub use cloud::{Backup, Ci, CiProvider, CiTool, Costs, EtcdSnapshots, RetentionD
 pub use component::Component;
 pub use environment::Settings;
 pub use home::Home;
+pub use inferadb_recovery::Redundancy;
 pub use network::{Nat, PrivateNetwork};
 pub use nodes::{Autoscaling, ControlPlane, WorkerPool};
 pub use oidc::{Oidc, OidcRoles};
@@ -47,7 +48,7 @@ pub use release::{PinnedRelease, Release};
 pub use risk::{Risk, Unaccepted};
 pub use schema::schema;
 pub use scope::Scope;
-pub use workload::{Database, ImageTags, KnownBug, Redundancy, ReplicaRange, Replicas};
+pub use workload::{Database, ImageTags, KnownBug, ReplicaRange, Replicas};
 
 pub(crate) use app::{NO_HEALTH_CHECK, hosts_overlap};
 pub(crate) use environment::FORMAT;

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use inferadb_environment_macros::keys;
+use inferadb_recovery::Redundancy;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -94,39 +95,4 @@ pub struct Database {
     #[schemars(pattern("^[1-9][0-9]{0,4}Gi$"), example = &"128Gi")]
     #[change(Upwards(Way::NewEnvironment))]
     pub volume_size: String,
-}
-
-/// A redundancy mode of FoundationDB.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum Redundancy {
-    /// One copy.
-    Single,
-    /// Survives the loss of a node.
-    Double,
-    /// Survives the loss of two nodes.
-    Triple,
-    /// Survives the loss of a zone and one more node.
-    ThreeDataHall,
-}
-
-impl Redundancy {
-    /// Returns how many nodes can fail without a loss of data.
-    pub const fn tolerated_nodes(self) -> usize {
-        match self {
-            Self::Single => 0,
-            Self::Double => 1,
-            Self::Triple | Self::ThreeDataHall => 2,
-        }
-    }
-
-    /// Returns the value in the file.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Single => "single",
-            Self::Double => "double",
-            Self::Triple => "triple",
-            Self::ThreeDataHall => "three_data_hall",
-        }
-    }
 }

@@ -62,7 +62,7 @@ fn worker_pools(settings: &Settings, region: &Region) -> Json {
         .get_mut("database")
         .filter(|_| settings.has_database())
     {
-        pool["annotations"]["inferadb.com/hold"] = json!("database");
+        pool["annotations"][holds::Hold::LABEL] = json!("database");
     }
     pools
 }

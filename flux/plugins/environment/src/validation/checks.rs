@@ -378,8 +378,9 @@ fn check_pools(settings: &Settings, region: &Region) -> Checked {
             "FoundationDB has no nodes. Add the pool `database`.",
         )?;
     }
-    let mode = settings.redundancy(region).as_str();
-    inferadb_recovery::check_nodes(mode, region.database_nodes() as usize)
+    settings
+        .redundancy(region)
+        .check_nodes(region.database_nodes() as usize)
         .map_err(|problem| Problem::new(&path, problem.to_string()))
 }
 

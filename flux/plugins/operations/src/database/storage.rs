@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use inferadb_recovery::capacity;
+use inferadb_recovery::{Redundancy, capacity};
 use serde::Deserialize;
 
 /// The object `cluster` of `status json`. FoundationDB leaves out what it cannot find out in time.
@@ -42,14 +42,9 @@ impl Storage {
 
     /// Returns the size of the keys and values that fit.
     pub(crate) fn capacity(&self) -> Option<u64> {
-        let copies = match self.configuration.redundancy_mode.as_str() {
-            "single" => 1,
-            "double" => 2,
-            "triple" | "three_data_hall" => 3,
-            _ => return None,
-        };
+        let mode = Redundancy::from_name(&self.configuration.redundancy_mode)?;
         let sizes = self.servers().filter_map(|role| role.kvstore_total_bytes);
-        Some(capacity(sizes, copies))
+        Some(capacity(sizes, mode.copies()))
     }
 
     fn servers(&self) -> impl Iterator<Item = &Role> {

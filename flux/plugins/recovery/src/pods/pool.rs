@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use crate::capacity::{
-    MAX_PERCENT_AFTER_SHRINK, NoRoom, TooFewNodes, Volume, check_nodes, check_shrink,
+    MAX_PERCENT_AFTER_SHRINK, NoRoom, Redundancy, TooFewNodes, Volume, check_shrink,
 };
 
 /// A class of processes. Each node runs one process of each.
@@ -234,7 +234,13 @@ impl Pool {
     /// Until then, its own node may just be rebooting.
     fn choose_marks(&self) -> Result<Vec<&ProcessGroup>, Obstacle> {
         if self.size < self.count {
-            check_nodes(&self.mode, self.size).map_err(Obstacle::TooFewNodes)?;
+            Redundancy::from_name(&self.mode)
+                .ok_or_else(|| TooFewNodes {
+                    mode: self.mode.clone(),
+                    needed: "its previous value",
+                })
+                .and_then(|mode| mode.check_nodes(self.size))
+                .map_err(Obstacle::TooFewNodes)?;
         }
         let mut marks = Vec::new();
         for class in Class::ALL {
