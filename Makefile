@@ -100,8 +100,8 @@ flux-live flux-network flux-observability flux-policies:
 fmt: ## Format Rust and Terraform
 	@$(XTASK) fmt
 
-docs: ## Generate all pages and tables, and the code of the .proto files
-	@$(XTASK) docs
+docs: ## Generate the pages, tables and code that follow from other files
+	@$(XTASK) generate
 
 site: ## Build the documentation as a website with search, in .build/site/html
 	@$(XTASK) site

@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Result, ensure};
-use toolbox::{Toolbox, run_quietly};
+use anyhow::{Result, bail};
+use toolbox::run_quietly;
 use xshell::{Shell, cmd};
 
 use crate::cargo::Build;
 use crate::workspace::{built, files, provider_address};
 
-/// What [`check`] needs on `PATH`.
+/// What [`run`] needs on `PATH`.
 pub(crate) const TOOLS: &[&str] = &["terraform-query", "tfplugindocs"];
 
 /// What tfplugindocs generates in `docs`. It would delete the guides, so it writes into
@@ -26,35 +26,19 @@ pub(crate) const GENERATED: [&str; 6] = [
 ];
 const SCRATCH: &str = ".build/docs";
 
-pub(crate) fn write(sh: &Shell) -> Result<()> {
-    let toolbox = Toolbox::new(sh)?;
-    toolbox.provide_all(TOOLS)?;
-    sh.set_var("PATH", toolbox.path()?);
-    let pages = generate(sh)?;
-    for path in GENERATED {
-        sh.remove_path(Path::new("docs").join(path))?;
-    }
-    for (path, page) in pages {
-        sh.write_file(Path::new("docs").join(path), page)?;
-    }
-    Ok(())
-}
-
-/// Fails if a page of the built provider is out of date, or if an example is invalid.
-pub(crate) fn check(sh: &Shell) -> Result<()> {
+/// Writes the pages of the built provider, or only compares them. Fails if an example is invalid.
+pub(crate) fn run(sh: &Shell, check: bool) -> Result<()> {
     let generated = generate(sh)?;
     let committed = read_pages(sh, Path::new("docs"))?;
-    let mut stale: Vec<_> = generated
-        .keys()
-        .chain(committed.keys())
-        .filter(|path| generated.get(*path) != committed.get(*path))
-        .collect();
-    stale.sort();
-    stale.dedup();
-    ensure!(
-        stale.is_empty(),
-        "these pages in docs/ are out of date: {stale:?}. Run `make docs`."
-    );
+    for path in generated.keys().chain(committed.keys()) {
+        let file = Path::new("docs").join(path);
+        match generated.get(path) {
+            page if page == committed.get(path) => {}
+            _ if check => bail!("{} is out of date. Run `make docs`.", file.display()),
+            Some(page) => sh.write_file(file, page)?,
+            None => sh.remove_path(file)?,
+        }
+    }
     tfplugindocs(sh, &["validate"])?;
 
     // The examples refer to each other, so validate them as one configuration.

@@ -5,7 +5,7 @@ use toolbox::Toolbox;
 use xshell::{Shell, cmd};
 
 use crate::cargo::Build;
-use crate::generate::protobuf;
+use crate::generate::{MODULE_TOOLS, module_pages, protobuf};
 use crate::report::Report;
 use crate::workspace::files;
 use crate::{docs, freeze, links, messages, preflight, site};
@@ -29,8 +29,11 @@ const LINTERS: &[(&str, &[&str], Check)] = &[
     ("cargo-machete", &["cargo-machete"], unused_dependencies),
     ("frozen folders", &[], freeze::check_unchanged),
     ("clippy", &[], clippy),
-    ("protobuf code", &[], protobuf::check),
-    ("provider documentation", docs::TOOLS, docs::check),
+    ("protobuf code", &[], |sh| protobuf::run(sh, true)),
+    ("module pages", MODULE_TOOLS, |sh| module_pages(sh, true)),
+    ("provider documentation", docs::TOOLS, |sh| {
+        docs::run(sh, true)
+    }),
 ];
 
 /// Runs the linters whose names contain `pattern`.

@@ -52,8 +52,8 @@ enum Task {
     },
     /// Format Rust and Terraform
     Fmt,
-    /// Generate all pages and tables, and the code of the `.proto` files
-    Docs,
+    /// Generate the committed files that follow from others
+    Generate(generate::Args),
     /// Build the documentation as a website, in .build/site/html
     Site,
     /// Build and validate all clusters in flux/
@@ -88,12 +88,7 @@ fn run(task: Task) -> anyhow::Result<()> {
             Toolbox::new(&sh)?.optimized(optimized).provide_all(&names)
         }
         Task::Fmt => lint::format(&sh),
-        Task::Docs => {
-            generate::protobuf::write(&sh)?;
-            generate::write(&sh)?;
-            docs::write(&sh)?;
-            test::update_generated_files(&sh)
-        }
+        Task::Generate(args) => generate::run(&sh, &args),
         Task::Site => site::run(&sh),
         Task::Flux(args) => flux::run(&sh, &args),
         Task::Preflight { profile } => preflight::memory(&sh, profile),

@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use serde_json::{Value as Json, json};
 use terraform_driver::Kind;
 use terraform_driver::workspace::Install;
+use test_support::generated::assert_up_to_date;
 
 use crate::environments::DRILL;
-use crate::generated::assert_up_to_date;
 use crate::page::fenced_blocks;
 use crate::roles::of_type;
 use crate::tree::{Tree, files, read};

@@ -7,9 +7,9 @@ use inferadb_environment::{
     self as environment, Backups, CostItem, Draft, Environment, Pool, Size,
 };
 use serde_json::json;
+use test_support::generated::assert_up_to_date;
 use test_support::repository;
 
-use crate::generated::assert_up_to_date;
 use crate::roots::{move_region, set_all};
 use crate::tree::read;
 

@@ -2,9 +2,9 @@
 
 use inferadb_environment::Environment;
 use serde_json::Value as Json;
+use test_support::generated::assert_up_to_date;
 use test_support::repository;
 
-use crate::generated::assert_up_to_date;
 use crate::page::{table, without_backticks};
 use crate::settings;
 use crate::tree::{read, read_yaml};

@@ -1,11 +1,11 @@
 //! Generated files are up to date, and versions match `versions.yaml`.
 
 use std::fs;
-use std::process::Command;
 
-use test_support::{program, repository, tool};
+use test_support::generated::assert_up_to_date;
+use test_support::tool;
 
-use crate::tree::{directories, read, read_yaml};
+use crate::tree::{read, read_yaml};
 
 pub(crate) fn preferred_version(component: &str) -> String {
     let versions = read_yaml("versions.yaml");
@@ -13,44 +13,6 @@ pub(crate) fn preferred_version(component: &str) -> String {
     version
         .unwrap_or_else(|| panic!("versions.yaml has no preferred version of {component}"))
         .to_owned()
-}
-
-fn updates() -> bool {
-    std::env::var_os("UPDATE_DOCS").is_some_and(|value| value == "1")
-}
-
-/// Asserts that a file of the repository has this content. With `UPDATE_DOCS=1`, writes it.
-#[track_caller]
-pub(crate) fn assert_up_to_date(path: &str, content: &str) {
-    if updates() && read(path) != content {
-        fs::write(repository().join(path), content).unwrap();
-    }
-    assert!(
-        read(path) == content,
-        "{path} is out of date. Run `make docs`."
-    );
-}
-
-#[test]
-#[ignore = "needs terraform-docs"]
-fn each_module_readme_is_up_to_date() {
-    for module in directories("terraform/modules") {
-        let output = Command::new(program("terraform-docs"))
-            .args([
-                "-c",
-                ".terraform-docs.yml",
-                &format!("--output-check={}", !updates()),
-                &format!("modules/{module}"),
-            ])
-            .current_dir(repository().join("terraform"))
-            .output()
-            .unwrap();
-        let message = String::from_utf8_lossy(&output.stderr);
-        assert!(
-            output.status.success(),
-            "terraform/modules/{module}/README.md is out of date. Run `make docs`. {message}"
-        );
-    }
 }
 
 #[test]

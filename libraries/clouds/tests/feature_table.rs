@@ -182,14 +182,10 @@ fn table() -> String {
 
 #[test]
 fn the_feature_table_is_up_to_date() {
-    let path = test_support::repository().join("docs/reference/features-by-cloud.md");
-    let page = std::fs::read_to_string(&path).unwrap();
+    let path = "docs/reference/features-by-cloud.md";
+    let page = std::fs::read_to_string(test_support::repository().join(path)).unwrap();
     let before = page.split_once(START).unwrap().0;
     let after = page.split_once(END).unwrap().1;
     let expected = format!("{before}{START}\n{}\n\n{END}{after}", table());
-    if std::env::var_os("UPDATE_DOCS").is_some() {
-        std::fs::write(path, expected).unwrap();
-    } else {
-        assert_eq!(page, expected, "run `make docs`");
-    }
+    test_support::generated::assert_up_to_date(path, &expected);
 }

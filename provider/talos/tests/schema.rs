@@ -7,11 +7,8 @@ use std::process::Command;
 #[ignore = "slow, needs go"]
 fn schema_is_up_to_date() {
     let mut regenerate = Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/schema/regenerate"));
-    if std::env::var_os("UPDATE_DOCS").is_none() {
-        regenerate.arg("--check");
-    }
     assert!(
-        regenerate.status().unwrap().success(),
-        "run provider/talos/schema/regenerate and check the changes"
+        regenerate.arg("--check").status().unwrap().success(),
+        "run `cargo xtask generate Talos`, and check the changes"
     );
 }

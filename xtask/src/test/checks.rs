@@ -114,23 +114,23 @@ pub(super) fn with_pods<'a>(sh: &'a Shell, name: &str, logs: &str) -> Result<Cmd
 }
 
 pub(super) fn policies(sh: &Shell) -> Result<()> {
-    go_tests(sh, "kyverno", "flux-policies", "")
+    go_tests(sh, "kyverno", "flux-policies", &[])
 }
 
 /// Runs the tests of [`observability`] that need no other program than promtool.
 pub(super) fn alerts(sh: &Shell) -> Result<()> {
-    let skip = "^Test(CommandsOfRunbooks|Emitters|Incidents|Routes|RulesOfSLOs)";
-    go_tests(sh, "observability", "flux-observability", skip)
+    let skip = "-test.skip=^Test(CommandsOfRunbooks|Emitters|Incidents|Routes|RulesOfSLOs)";
+    go_tests(sh, "observability", "flux-observability", &[skip])
 }
 
 pub(super) fn observability(sh: &Shell) -> Result<()> {
-    go_tests(sh, "observability", "flux-observability", "")
+    go_tests(sh, "observability", "flux-observability", &[])
 }
 
-/// Runs the tests of a folder in `acceptance-tests/tests/live`, except those that match `skip`.
-fn go_tests(sh: &Shell, folder: &str, program: &str, skip: &str) -> Result<()> {
+/// Runs the tests of a folder in `acceptance-tests/tests/live`, with options such as `-test.skip`.
+pub(crate) fn go_tests(sh: &Shell, folder: &str, program: &str, options: &[&str]) -> Result<()> {
     let plugin = built(sh, "flux-inferadb");
     let _folder = sh.push_dir(format!("acceptance-tests/tests/live/{folder}"));
-    let tests = cmd!(sh, "{program} -test.timeout=30m -test.skip={skip}");
+    let tests = cmd!(sh, "{program} -test.timeout=30m {options...}");
     Ok(tests.env("FLUX_INFERADB_CLI", plugin).quiet().run()?)
 }

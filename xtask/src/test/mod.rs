@@ -20,6 +20,7 @@ use anyhow::{Result, ensure};
 use toolbox::Toolbox;
 use xshell::Shell;
 
+pub(crate) use self::checks::go_tests;
 use self::journal::Journal;
 use self::programs::Program;
 use self::promises::Promises;
@@ -75,17 +76,6 @@ pub(crate) fn run(sh: &Shell, selection: &Selection) -> Result<()> {
         "no test matches. `make test-all TEST=…` looks in every suite."
     );
     journal.close()
-}
-
-/// Runs the tests that compare generated pages and tables, and lets them write these instead.
-pub(crate) fn update_generated_files(sh: &Shell) -> Result<()> {
-    sh.set_var("UPDATE_DOCS", "1");
-    // The plugin is compiled with these files, and the modules' pages describe them.
-    run(sh, &Selection::of(&["main"], "matches_its_attribute"))?;
-    run(
-        sh,
-        &Selection::of(&["main", "go-oracles", "other-tools"], "is_up_to_date"),
-    )
 }
 
 /// Says how many tests a tier has, and what it leaves out.

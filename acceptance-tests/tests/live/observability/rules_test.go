@@ -140,7 +140,7 @@ func TestRulesOfSLOsAreUpToDate(t *testing.T) {
 	files := must(filepath.Glob(filepath.Join(repository, "observability/slos/*.yaml")))
 	for _, file := range files {
 		output := must(run(program("sloth"), "generate", "--no-log", "--input", file))
-		output = "# Sloth generates this from observability/slos/. Do not edit: run `UPDATE_DOCS=1 make flux-observability`.\n" + output[strings.Index(output, "apiVersion:"):]
+		output = "# Sloth generates this from observability/slos/. Do not edit: run `cargo xtask generate Sloth`.\n" + output[strings.Index(output, "apiVersion:"):]
 		output = longWindow.ReplaceAllString(output, stillBurning)
 		// An app could record a second budget, and the division would fail.
 		output = strings.ReplaceAll(output, "slo:error_budget:ratio{", `slo:error_budget:ratio{namespace="", `)
@@ -149,10 +149,11 @@ func TestRulesOfSLOsAreUpToDate(t *testing.T) {
 			component = "foundationdb"
 		}
 		path := filepath.Join("flux/optional", component, "operations/slos", filepath.Base(file))
-		if os.Getenv("UPDATE_DOCS") == "1" {
-			save(repository, path, output)
+		if folder := os.Getenv("INFERADB_GENERATED"); folder != "" {
+			save(folder, path, output)
+		} else {
+			assert.Equal(t, output, read(repository, path))
 		}
-		assert.Equal(t, output, read(repository, path))
 	}
 	assert.Len(t, must(filepath.Glob(filepath.Join(repository, "flux/optional/*/operations/slos/*"))), len(files))
 }

@@ -17,6 +17,7 @@ mod cached;
 pub mod ceph;
 pub mod clouds;
 pub mod folders;
+pub mod generated;
 pub mod machinery;
 pub mod oracle;
 mod paths;

@@ -150,13 +150,5 @@ fn cell(text: &str) -> String {
 
 #[test]
 fn the_command_reference_is_up_to_date() {
-    let path = test_support::repository().join(PAGE);
-    let expected = page(Cli::command());
-    if std::env::var_os("UPDATE_DOCS").is_some() {
-        std::fs::write(&path, &expected).unwrap();
-    }
-    assert!(
-        std::fs::read_to_string(path).unwrap() == expected,
-        "{PAGE} is out of date. Run `make docs`."
-    );
+    test_support::generated::assert_up_to_date(PAGE, &page(Cli::command()));
 }

@@ -12,6 +12,7 @@ mod modules;
 
 use std::fs;
 
+use test_support::generated::assert_up_to_date;
 use test_support::repository;
 use tf_provider::__private::Block;
 
@@ -38,15 +39,4 @@ fn arguments(mut block: Block) -> Block {
 
 fn read(path: &str) -> String {
     fs::read_to_string(repository().join(path)).unwrap()
-}
-
-#[track_caller]
-fn assert_up_to_date(path: &str, content: &str) {
-    if std::env::var_os("UPDATE_DOCS").is_some() && read(path) != content {
-        fs::write(repository().join(path), content).unwrap();
-    }
-    assert!(
-        read(path) == content,
-        "{path} is out of date. Run `make docs`."
-    );
 }

@@ -1,4 +1,4 @@
-# Sloth generates this from observability/slos/. Do not edit: run `UPDATE_DOCS=1 make flux-observability`.
+# Sloth generates this from observability/slos/. Do not edit: run `cargo xtask generate Sloth`.
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:

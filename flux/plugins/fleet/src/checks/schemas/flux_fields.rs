@@ -338,10 +338,9 @@ mod tests {
             .collect()
     }
 
-    /// To update the table, run this test with `UPDATE_DOCS=1`.
     #[test]
     #[ignore = "needs schemas"]
-    fn the_table_has_the_fields_of_the_definitions() {
+    fn the_table_of_fields_is_up_to_date() {
         let mut files = test_support::folders::schema_files("crd-manifests");
         files.retain(|file| file.group.contains("fluxcd"));
         let mut table =
@@ -369,20 +368,11 @@ mod tests {
                 .unwrap();
             }
         }
-        if std::env::var_os("UPDATE_DOCS").is_some() {
-            return std::fs::write(
-                concat!(
-                    env!("CARGO_MANIFEST_DIR"),
-                    "/src/checks/schemas/flux_fields.txt"
-                ),
-                table,
-            )
-            .unwrap();
-        }
-        assert_eq!(TABLE, table, "set UPDATE_DOCS=1 to update flux_fields.txt");
+        let path = "flux/plugins/fleet/src/checks/schemas/flux_fields.txt";
+        test_support::generated::assert_up_to_date(path, &table);
         assert_eq!(
             KINDS.len(),
-            table
+            TABLE
                 .lines()
                 .filter(|line| !line.starts_with([' ', '#']))
                 .count()

@@ -6,22 +6,16 @@ use std::fs;
 use inferadb_environment::Environment;
 use inferadb_environment::settings::{Change, schema};
 use serde_json::{Map, Value};
+use test_support::generated::assert_up_to_date;
 use test_support::repository;
-
-fn should_update() -> bool {
-    std::env::var_os("UPDATE_DOCS").is_some()
-}
 
 #[test]
 fn each_environment_is_up_to_date() {
     let names = Environment::names(repository()).unwrap();
     assert_eq!(names, ["dev", "production", "staging", "trial"]);
     for name in names {
-        let open = || Environment::open(repository(), &name).unwrap();
-        if should_update() {
-            open().write(repository()).unwrap();
-        }
-        let stale = open().stale_paths().unwrap();
+        let environment = Environment::open(repository(), &name).unwrap();
+        let stale = environment.stale_paths().unwrap();
         assert!(stale.is_empty(), "run `make docs` to update {stale:?}");
     }
 }
@@ -109,15 +103,11 @@ fn write_section<'s>(page: &mut String, section: &Section<'s>, known: &mut Vec<S
 #[test]
 fn the_reference_is_up_to_date() {
     let marker = "<!-- BEGIN keys, which `make docs` generates from the schema -->\n";
-    let path = repository().join("docs/reference/environment-file.md");
-    let page = fs::read_to_string(&path).unwrap();
+    let path = "docs/reference/environment-file.md";
+    let page = fs::read_to_string(repository().join(path)).unwrap();
     let mut expected = format!("{}{marker}", page.split_once(marker).unwrap().0);
     let file = Section::below("", schema()).unwrap();
     write_section(&mut expected, &file, &mut Vec::new());
     expected += "\n<!-- END keys -->\n";
-    if should_update() {
-        fs::write(&path, expected).unwrap();
-    } else {
-        assert!(page == expected, "run `make docs`");
-    }
+    assert_up_to_date(path, &expected);
 }

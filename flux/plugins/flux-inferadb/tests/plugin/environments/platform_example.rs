@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::fs;
 
 use inferadb_fleet::repository::tree::Tree;
+use test_support::generated::assert_up_to_date;
 use test_support::repository;
 
 use super::homes::PEOPLE;
@@ -178,26 +179,11 @@ fn the_platform_example_is_up_to_date() {
         }
     }
 
-    let example = repository().join("examples/platform");
-    if std::env::var_os("UPDATE_DOCS").is_some() {
-        for folder in ["apps", "flux"] {
-            let _ = fs::remove_dir_all(example.join(folder));
-        }
-        for (path, text) in &expected {
-            fs::create_dir_all(example.join(path).parent().unwrap()).unwrap();
-            fs::write(example.join(path), text).unwrap();
-        }
+    let tree = Tree::from_folder(&repository().join("examples/platform")).unwrap();
+    for path in [tree.files_below("apps"), tree.files_below("flux")].concat() {
+        expected.entry(path.to_owned()).or_default();
     }
-    let tree = Tree::from_folder(&example).unwrap();
-    let paths = ["apps", "flux"]
-        .map(|folder| tree.files_below(folder))
-        .concat();
-    let read = |path: &&str| {
-        (
-            (*path).to_owned(),
-            fs::read_to_string(example.join(path)).unwrap(),
-        )
-    };
-    let actual: BTreeMap<String, String> = paths.iter().map(read).collect();
-    assert!(actual == expected, "run `make docs`");
+    for (path, text) in &expected {
+        assert_up_to_date(&format!("examples/platform/{path}"), text);
+    }
 }

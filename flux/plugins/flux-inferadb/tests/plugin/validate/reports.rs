@@ -224,15 +224,11 @@ fn escapes_control_characters_and_workflow_commands() {
     assert_eq!(location["uri"], "apps/evil%20%251.yaml");
 }
 
-/// To update the table, run this test with `UPDATE_DOCS=1`.
 #[test]
 #[ignore = "needs kustomize"]
 fn table_of_rules_is_up_to_date() {
-    let path = concat!(
-        env!("CARGO_MANIFEST_DIR"),
-        "/../../../docs/reference/offline-commands.md"
-    );
-    let page = std::fs::read_to_string(path).unwrap();
+    let path = "docs/reference/offline-commands.md";
+    let page = std::fs::read_to_string(test_support::repository().join(path)).unwrap();
     let header = "| rule | requirement |\n| --- | --- |\n";
     let (before, rest) = page
         .split_once(header)
@@ -242,18 +238,11 @@ fn table_of_rules_is_up_to_date() {
         .take_while(|line| line.starts_with('|'))
         .map(str::len)
         .sum();
-    let (table, after) = rest.split_at(length);
+    let (_, after) = rest.split_at(length);
     let rules = repo().run(&["validate", "--rules"]).out;
     let rules = rules.lines().map(|line| line.split_once(' ').unwrap());
     let expected: String = rules
         .map(|(id, requirement)| format!("| `{id}` | {} |\n", requirement.trim_start()))
         .collect();
-    if std::env::var_os("UPDATE_DOCS").is_some() {
-        std::fs::write(path, format!("{before}{header}{expected}{after}")).unwrap();
-    } else {
-        assert_eq!(
-            table, expected,
-            "set UPDATE_DOCS=1 to update docs/reference/offline-commands.md"
-        );
-    }
+    test_support::generated::assert_up_to_date(path, &format!("{before}{header}{expected}{after}"));
 }

@@ -10,7 +10,7 @@ use std::fmt;
 
 use crate::helm::capabilities::all_apis;
 use predictions::{findings, is_renamed, predict};
-use recording::{plugin_folder, recording, seeds, unusual};
+use recording::{recording, seeds, unusual};
 
 /// The quick tests use every `SAMPLE`th mutation.
 const SAMPLE: usize = 13;
@@ -40,14 +40,9 @@ fn reports_no_unusual_object_that_the_server_accepts() {
 fn the_table_of_fields_is_that_of_the_server() {
     let recording = recording(SAMPLE);
     let expected = recording["fields"].as_str().unwrap();
-    let file = plugin_folder().join("../go-compat/src/built_in/fields.txt");
-    if std::env::var_os("UPDATE_DOCS").is_some() {
-        std::fs::write(&file, expected).unwrap();
-    }
-    assert!(
-        std::fs::read_to_string(&file).unwrap() == expected,
-        "{} is out of date. Run this test with UPDATE_DOCS=1.",
-        file.display()
+    test_support::generated::assert_up_to_date(
+        "flux/plugins/go-compat/src/built_in/fields.txt",
+        expected,
     );
 }
 
