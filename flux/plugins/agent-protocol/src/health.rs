@@ -8,7 +8,6 @@ use serde::{Deserialize, Serialize};
 /// The answer to `health`. An unavailable database has only its time.
 #[derive(Debug, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
-#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub struct HealthReport {
     /// The pod's time at the sample.
     pub time: SystemTime,

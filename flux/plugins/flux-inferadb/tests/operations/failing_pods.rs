@@ -209,7 +209,8 @@ fn status_names_a_container_status_that_it_cannot_read() {
     Api::serve(&workspace, "prod-nyc1", pods);
     workspace
         .run("status")
-        .says("Pod hello/web-a: cannot read the status of one of its containers");
+        .says("cannot read the status of `hello/web-a`")
+        .says("Not checked: Pod");
 }
 
 #[test]

@@ -22,10 +22,8 @@ pub(crate) async fn read_health(api: &Kubernetes) -> Result<HealthReport> {
         return Ok(report);
     }
     let pods = api.pods_with(Some(NAMESPACE), STATUS.label).await?;
-    let running = pods
-        .iter()
-        .filter(|pod| pod.text("/status/phase") == Some("Running"));
-    let pod = running.max_by_key(|pod| pod.time("/metadata/creationTimestamp"));
+    let running = pods.iter().filter(|pod| pod.is_running());
+    let pod = running.max_by_key(|pod| &pod.metadata.creation_timestamp);
     let pod = pod.ok_or_else(|| Error::unreachable("no pod of `fdb-status` runs"))?;
     let path = format!(
         "{}/{}/log?container=foundationdb&tailLines=50",

@@ -8,6 +8,7 @@ use inferadb_terminal::output::print_message;
 
 use crate::clients::certificates::issuance_problem;
 use crate::clients::inventory::Cluster;
+use crate::clients::kubernetes::built_in::Workload;
 use crate::clients::kubernetes::{Kubernetes, Object, kinds};
 use crate::health::external_hosts::{Records, awaited_by};
 use crate::health::status::PodWatch;
@@ -215,8 +216,11 @@ async fn state(kubernetes: &Kubernetes, name: &str) -> Result<Poll<()>> {
 
 fn waits_for(kind: kinds::Kind, object: &Object) -> Option<String> {
     if kind == kinds::DEPLOYMENT {
-        let [available, wanted] = ["/status/availableReplicas", "/spec/replicas"]
-            .map(|field| object.number(field).unwrap_or_default());
+        let status = match Workload::of(kind, object.clone()) {
+            Ok(deployment) => deployment.status,
+            Err(error) => return Some(error.problem().to_owned()),
+        };
+        let (available, wanted) = (status.available, status.desired);
         (available < wanted).then(|| format!("{available} of {wanted} pods are available"))
     } else if kind == kinds::FOUNDATIONDB_CLUSTER {
         (!object.is("/status/health/available"))

@@ -9,6 +9,7 @@ use k8s_openapi::api::apps::v1::DaemonSetStatus;
 use serde::{Deserialize as _, Serialize};
 
 use crate::clients::inventory::Cluster;
+use crate::clients::kubernetes::built_in::Workload;
 use crate::clients::kubernetes::{Kubernetes, Object, kinds};
 
 const SERVICES: Option<&str> = Some("inferadb");
@@ -123,8 +124,9 @@ pub async fn readiness(api: &Kubernetes, cluster: &Cluster) -> Readiness {
 /// Returns the images of engine and control that a standby would start, for people.
 pub(crate) async fn images(api: &Kubernetes) -> Option<String> {
     let holder = api.get(kinds::DAEMON_SET, SERVICES, IMAGES).await.ok()??;
-    let volumes = holder.items("/spec/template/spec/volumes").iter();
-    let references = volumes.filter_map(|volume| volume["image"]["reference"].as_str());
+    let volumes = Workload::of(kinds::DAEMON_SET, holder).ok()?.spec.volumes?;
+    let references =
+        (volumes.iter()).filter_map(|volume| volume.image.as_ref()?.reference.as_ref());
     let names: Vec<&str> = references.filter_map(|it| it.rsplit('/').next()).collect();
     (!names.is_empty()).then(|| names.join(", "))
 }
@@ -220,7 +222,8 @@ async fn missing_artifact(api: &Kubernetes, cluster: &Cluster) -> Result<Vec<Str
     }
     for name in ["source-controller", "kustomize-controller"] {
         let controller = api.get(kinds::DEPLOYMENT, FLUX, name).await?;
-        if controller.and_then(|it| it.number("/status/readyReplicas")) < Some(1) {
+        let controller = controller.map(|object| Workload::of(kinds::DEPLOYMENT, object));
+        if (controller.transpose()?).is_none_or(|controller| controller.status.ready == 0) {
             causes.push(format!("no pod of {name} is ready"));
         }
     }

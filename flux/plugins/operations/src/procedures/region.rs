@@ -9,7 +9,8 @@ use tokio::time::Instant;
 
 use super::wait::{Progress, while_progressing};
 use crate::clients::inventory::Cluster;
-use crate::clients::kubernetes::{Kubernetes, Object, kinds};
+use crate::clients::kubernetes::built_in::Volume;
+use crate::clients::kubernetes::{Kubernetes, kinds};
 use crate::database::containers::{NAMESPACE, STATUS};
 use crate::database::{BackupStatus, Backups, Changes, Database, Guard, Key, Link, State};
 use crate::output::bytes;
@@ -71,9 +72,12 @@ impl Region {
     /// Whether it can have a database. One that is down, or whose objects somebody has deleted,
     /// still has its volumes.
     pub(super) async fn has_database(&self) -> Result<bool> {
-        let is_ours = |volume: &Object| volume.text("/spec/claimRef/namespace") == Some(NAMESPACE);
-        let volumes = self.api.list(kinds::VOLUME, None).await?;
-        Ok(volumes.iter().any(is_ours) || !self.api.pods(STATUS).await?.is_empty())
+        let volumes = self.api.list_as(kinds::VOLUME, None, Volume::read).await?;
+        let mut claims = volumes
+            .into_iter()
+            .filter_map(|volume| volume.spec.claim_ref?.namespace);
+        Ok(claims.any(|namespace| namespace == NAMESPACE)
+            || !self.api.pods(STATUS).await?.is_empty())
     }
 
     pub(crate) fn link(&self) -> Link<'_> {

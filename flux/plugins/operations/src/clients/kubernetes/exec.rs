@@ -8,8 +8,9 @@ use kube::api::AttachParams;
 use kube::client::Connection;
 use tokio::time::timeout;
 
+use super::built_in::Pod;
 use super::streams::{self, Finished, Interruption};
-use super::{Kubernetes, Object, kinds};
+use super::{Kubernetes, kinds};
 use crate::output::duration::short;
 use crate::output::{excerpt, one_line};
 
@@ -25,18 +26,19 @@ pub(crate) struct Container<'a> {
 }
 
 impl Container<'_> {
-    fn runs_in(&self, pod: &Object) -> bool {
-        let statuses = pod.items("/status/containerStatuses");
-        pod.text("/metadata/deletionTimestamp").is_none()
-            && statuses
-                .iter()
-                .any(|status| status["name"] == self.name && status["state"]["running"].is_object())
+    fn runs_in(&self, pod: &Pod) -> bool {
+        let mut statuses = pod.status.container_statuses.iter().flatten();
+        let state = statuses
+            .find(|status| status.name == self.name)
+            .and_then(|status| status.state.as_ref());
+        pod.metadata.deletion_timestamp.is_none()
+            && state.is_some_and(|state| state.running.is_some())
     }
 }
 
 impl Kubernetes {
     /// Returns the pods in which a container runs, the ready ones first.
-    pub(crate) async fn pods(&self, container: Container<'_>) -> Result<Vec<Object>> {
+    pub(crate) async fn pods(&self, container: Container<'_>) -> Result<Vec<Pod>> {
         let mut pods = self
             .pods_with(Some(container.namespace), container.label)
             .await?;

@@ -2,6 +2,9 @@
 
 #![expect(missing_docs, reason = "the constants have the names of their kinds")]
 
+use k8s_openapi::Resource;
+use k8s_openapi::api::{apps, batch, certificates, core, policy, storage};
+
 /// A kind of object, and where the API serves it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Kind {
@@ -19,6 +22,10 @@ impl Kind {
         }
     }
 
+    const fn of<K: Resource>() -> Self {
+        Self::new(K::API_VERSION, K::KIND, K::URL_PATH_SEGMENT)
+    }
+
     /// Returns the path of the objects in a namespace. Without one, it is the path of all objects.
     pub fn path(self, namespace: Option<&str>) -> String {
         let root = if self.api_version.contains('/') {
@@ -31,59 +38,44 @@ impl Kind {
     }
 }
 
-pub const CONFIG_MAP: Kind = Kind::new("v1", "ConfigMap", "configmaps");
-pub const EVENT: Kind = Kind::new("v1", "Event", "events");
-pub const NAMESPACE: Kind = Kind::new("v1", "Namespace", "namespaces");
-pub const NODE: Kind = Kind::new("v1", "Node", "nodes");
-pub const POD: Kind = Kind::new("v1", "Pod", "pods");
-pub const SECRET: Kind = Kind::new("v1", "Secret", "secrets");
-pub const SERVICE: Kind = Kind::new("v1", "Service", "services");
-pub const VOLUME: Kind = Kind::new("v1", "PersistentVolume", "persistentvolumes");
-pub const VOLUME_CLAIM: Kind = Kind::new("v1", "PersistentVolumeClaim", "persistentvolumeclaims");
+pub const CONFIG_MAP: Kind = Kind::of::<core::v1::ConfigMap>();
+pub const EVENT: Kind = Kind::of::<core::v1::Event>();
+pub const NAMESPACE: Kind = Kind::of::<core::v1::Namespace>();
+pub const NODE: Kind = Kind::of::<core::v1::Node>();
+pub const POD: Kind = Kind::of::<core::v1::Pod>();
+pub const SECRET: Kind = Kind::of::<core::v1::Secret>();
+pub const SERVICE: Kind = Kind::of::<core::v1::Service>();
+pub const VOLUME: Kind = Kind::of::<core::v1::PersistentVolume>();
+pub const VOLUME_CLAIM: Kind = Kind::of::<core::v1::PersistentVolumeClaim>();
 
-pub const DAEMON_SET: Kind = Kind::new("apps/v1", "DaemonSet", "daemonsets");
-pub const DEPLOYMENT: Kind = Kind::new("apps/v1", "Deployment", "deployments");
-pub const STATEFUL_SET: Kind = Kind::new("apps/v1", "StatefulSet", "statefulsets");
-pub const CRON_JOB: Kind = Kind::new("batch/v1", "CronJob", "cronjobs");
-pub const DISRUPTION_BUDGET: Kind =
-    Kind::new("policy/v1", "PodDisruptionBudget", "poddisruptionbudgets");
-pub const JOB: Kind = Kind::new("batch/v1", "Job", "jobs");
-pub const SIGNING_REQUEST: Kind = Kind::new(
-    "certificates.k8s.io/v1",
-    "CertificateSigningRequest",
-    "certificatesigningrequests",
-);
-pub const VOLUME_ATTACHMENT: Kind =
-    Kind::new("storage.k8s.io/v1", "VolumeAttachment", "volumeattachments");
+pub const DAEMON_SET: Kind = Kind::of::<apps::v1::DaemonSet>();
+pub const DEPLOYMENT: Kind = Kind::of::<apps::v1::Deployment>();
+pub const STATEFUL_SET: Kind = Kind::of::<apps::v1::StatefulSet>();
+pub const CRON_JOB: Kind = Kind::of::<batch::v1::CronJob>();
+pub const DISRUPTION_BUDGET: Kind = Kind::of::<policy::v1::PodDisruptionBudget>();
+pub const JOB: Kind = Kind::of::<batch::v1::Job>();
+pub const SIGNING_REQUEST: Kind = Kind::of::<certificates::v1::CertificateSigningRequest>();
+pub const VOLUME_ATTACHMENT: Kind = Kind::of::<storage::v1::VolumeAttachment>();
 
-pub const FLUX_INSTANCE: Kind =
-    Kind::new("fluxcd.controlplane.io/v1", "FluxInstance", "fluxinstances");
-pub const GIT_REPOSITORY: Kind = Kind::new(
-    "source.toolkit.fluxcd.io/v1",
-    "GitRepository",
-    "gitrepositories",
-);
-pub const HELM_RELEASE: Kind =
-    Kind::new("helm.toolkit.fluxcd.io/v2", "HelmRelease", "helmreleases");
-pub const HELM_REPOSITORY: Kind = Kind::new(
-    "source.toolkit.fluxcd.io/v1",
-    "HelmRepository",
-    "helmrepositories",
-);
-pub const KUSTOMIZATION: Kind = Kind::new(
-    "kustomize.toolkit.fluxcd.io/v1",
-    "Kustomization",
-    "kustomizations",
-);
-pub const OCI_REPOSITORY: Kind = Kind::new(
-    "source.toolkit.fluxcd.io/v1",
-    "OCIRepository",
-    "ocirepositories",
-);
-pub const RESOURCE_SET: Kind =
-    Kind::new("fluxcd.controlplane.io/v1", "ResourceSet", "resourcesets");
+const CILIUM: &str = "cilium.io/v2";
+const ENVOY: &str = "gateway.envoyproxy.io/v1alpha1";
+const EXTERNAL_SECRETS: &str = "external-secrets.io/v1";
+const FLUX_OPERATOR: &str = "fluxcd.controlplane.io/v1";
+const FOUNDATIONDB: &str = "apps.foundationdb.org/v1beta2";
+const GATEWAY_API: &str = "gateway.networking.k8s.io/v1";
+const HELM: &str = "helm.toolkit.fluxcd.io/v2";
+const KUSTOMIZE: &str = "kustomize.toolkit.fluxcd.io/v1";
+const SOURCES: &str = "source.toolkit.fluxcd.io/v1";
+
+pub const FLUX_INSTANCE: Kind = Kind::new(FLUX_OPERATOR, "FluxInstance", "fluxinstances");
+pub const GIT_REPOSITORY: Kind = Kind::new(SOURCES, "GitRepository", "gitrepositories");
+pub const HELM_RELEASE: Kind = Kind::new(HELM, "HelmRelease", "helmreleases");
+pub const HELM_REPOSITORY: Kind = Kind::new(SOURCES, "HelmRepository", "helmrepositories");
+pub const KUSTOMIZATION: Kind = Kind::new(KUSTOMIZE, "Kustomization", "kustomizations");
+pub const OCI_REPOSITORY: Kind = Kind::new(SOURCES, "OCIRepository", "ocirepositories");
+pub const RESOURCE_SET: Kind = Kind::new(FLUX_OPERATOR, "ResourceSet", "resourcesets");
 pub const RESOURCE_SET_INPUT: Kind = Kind::new(
-    "fluxcd.controlplane.io/v1",
+    FLUX_OPERATOR,
     "ResourceSetInputProvider",
     "resourcesetinputproviders",
 );
@@ -92,44 +84,23 @@ pub const CANARY: Kind = Kind::new("flagger.app/v1beta1", "Canary", "canaries");
 pub const CERTIFICATE: Kind = Kind::new("cert-manager.io/v1", "Certificate", "certificates");
 pub const CHALLENGE: Kind = Kind::new("acme.cert-manager.io/v1", "Challenge", "challenges");
 pub const ORDER: Kind = Kind::new("acme.cert-manager.io/v1", "Order", "orders");
-pub const CILIUM_POLICY: Kind = Kind::new(
-    "cilium.io/v2",
-    "CiliumNetworkPolicy",
-    "ciliumnetworkpolicies",
-);
+pub const CILIUM_POLICY: Kind = Kind::new(CILIUM, "CiliumNetworkPolicy", "ciliumnetworkpolicies");
 pub const CLUSTER_ISSUER: Kind = Kind::new("cert-manager.io/v1", "ClusterIssuer", "clusterissuers");
 pub const CLUSTER_SECRET_STORE: Kind = Kind::new(
-    "external-secrets.io/v1",
+    EXTERNAL_SECRETS,
     "ClusterSecretStore",
     "clustersecretstores",
 );
-pub const EXTERNAL_SECRET: Kind = Kind::new(
-    "external-secrets.io/v1",
-    "ExternalSecret",
-    "externalsecrets",
-);
-pub const FOUNDATIONDB_CLUSTER: Kind = Kind::new(
-    "apps.foundationdb.org/v1beta2",
-    "FoundationDBCluster",
-    "foundationdbclusters",
-);
+pub const EXTERNAL_SECRET: Kind = Kind::new(EXTERNAL_SECRETS, "ExternalSecret", "externalsecrets");
+pub const FOUNDATIONDB_CLUSTER: Kind =
+    Kind::new(FOUNDATIONDB, "FoundationDBCluster", "foundationdbclusters");
 pub const OBJECT_STORE: Kind = Kind::new("barmancloud.cnpg.io/v1", "ObjectStore", "objectstores");
 pub const POSTGRES_CLUSTER: Kind = Kind::new("postgresql.cnpg.io/v1", "Cluster", "clusters");
-pub const GATEWAY: Kind = Kind::new("gateway.networking.k8s.io/v1", "Gateway", "gateways");
-pub const HTTP_ROUTE: Kind = Kind::new("gateway.networking.k8s.io/v1", "HTTPRoute", "httproutes");
-pub const GRPC_ROUTE: Kind = Kind::new("gateway.networking.k8s.io/v1", "GRPCRoute", "grpcroutes");
-pub const BACKEND_TRAFFIC_POLICY: Kind = Kind::new(
-    "gateway.envoyproxy.io/v1alpha1",
-    "BackendTrafficPolicy",
-    "backendtrafficpolicies",
-);
-pub const CLIENT_TRAFFIC_POLICY: Kind = Kind::new(
-    "gateway.envoyproxy.io/v1alpha1",
-    "ClientTrafficPolicy",
-    "clienttrafficpolicies",
-);
-pub const SECURITY_POLICY: Kind = Kind::new(
-    "gateway.envoyproxy.io/v1alpha1",
-    "SecurityPolicy",
-    "securitypolicies",
-);
+pub const GATEWAY: Kind = Kind::new(GATEWAY_API, "Gateway", "gateways");
+pub const HTTP_ROUTE: Kind = Kind::new(GATEWAY_API, "HTTPRoute", "httproutes");
+pub const GRPC_ROUTE: Kind = Kind::new(GATEWAY_API, "GRPCRoute", "grpcroutes");
+pub const BACKEND_TRAFFIC_POLICY: Kind =
+    Kind::new(ENVOY, "BackendTrafficPolicy", "backendtrafficpolicies");
+pub const CLIENT_TRAFFIC_POLICY: Kind =
+    Kind::new(ENVOY, "ClientTrafficPolicy", "clienttrafficpolicies");
+pub const SECURITY_POLICY: Kind = Kind::new(ENVOY, "SecurityPolicy", "securitypolicies");

@@ -1,5 +1,6 @@
 //! A client for the Kubernetes API of one cluster.
 
+pub(crate) mod built_in;
 mod exec;
 pub mod kinds;
 mod object;
@@ -25,6 +26,7 @@ use crate::clients::provider::Provider;
 use crate::output::duration::{format_time, short};
 use crate::output::secret::Secret;
 use crate::output::{excerpt, one_line};
+use built_in::Pod;
 pub(crate) use exec::Container;
 pub use kinds::Kind;
 pub use object::{Condition, Object};
@@ -119,14 +121,29 @@ impl Kubernetes {
         self.list_where(kind, namespace, "").await
     }
 
+    /// Like [`Kubernetes::list`], with a function of [`built_in`] that reads each object.
+    pub(crate) async fn list_as<T>(
+        &self,
+        kind: Kind,
+        namespace: Option<&str>,
+        read: impl Fn(Object) -> Result<T>,
+    ) -> Result<Vec<T>> {
+        self.list(kind, namespace)
+            .await?
+            .into_iter()
+            .map(read)
+            .collect()
+    }
+
     /// Returns the pods that have a label with this key and value.
     pub(crate) async fn pods_with(
         &self,
         namespace: Option<&str>,
         (key, value): (&str, &str),
-    ) -> Result<Vec<Object>> {
+    ) -> Result<Vec<Pod>> {
         let query = format!("labelSelector={key}%3D{value}");
-        self.list_where(kinds::POD, namespace, &query).await
+        let pods = self.list_where(kinds::POD, namespace, &query).await?;
+        pods.into_iter().map(Pod::read).collect()
     }
 
     /// Like [`Kubernetes::list`], with an encoded query such as `labelSelector=app%3Dweb`.

@@ -6,7 +6,8 @@ use inferadb_environment::Overlap;
 use inferadb_terminal::error::Result;
 
 use crate::clients::inventory::Cluster;
-use crate::clients::kubernetes::{Kubernetes, Object, kinds};
+use crate::clients::kubernetes::Kubernetes;
+use crate::clients::kubernetes::built_in::Workload;
 use crate::deployment::Deployment;
 use crate::deployment::dns_record::DnsRecord;
 use crate::health::status::PodWatch;
@@ -60,15 +61,14 @@ pub(super) async fn wait_for_images(
     let step = Step::start(format!("Waiting until {} uses no old image", cluster.name));
     let mut pods = PodWatch::new(cluster, &api);
     pods.wait_until(&step, timeout, async || {
-        for (kind, spec) in [
-            (kinds::DEPLOYMENT, "/spec/template/spec"),
-            (kinds::STATEFUL_SET, "/spec/template/spec"),
-            (kinds::DAEMON_SET, "/spec/template/spec"),
-            (kinds::CRON_JOB, "/spec/jobTemplate/spec/template/spec"),
-        ] {
+        for kind in Workload::KINDS {
             for object in api.list(kind, None).await? {
-                if let Some(image) = images(&object, spec).find(is_old) {
-                    let name = object.qualified_name();
+                let workload = Workload::of(kind, object)?;
+                let mut images = workload
+                    .containers()
+                    .filter_map(|container| container.image.as_deref());
+                if let Some(image) = images.find(is_old) {
+                    let name = workload.qualified_name();
                     return Ok(Poll::Pending(format!("{} {name} uses {image}", kind.name)));
                 }
             }
@@ -76,12 +76,4 @@ pub(super) async fn wait_for_images(
         Ok(Poll::Done(()))
     })
     .await
-}
-
-fn images<'a>(object: &'a Object, spec: &str) -> impl Iterator<Item = &'a str> {
-    ["initContainers", "containers"]
-        .map(|list| object.items(&format!("{spec}/{list}")))
-        .into_iter()
-        .flatten()
-        .filter_map(|container| container["image"].as_str())
 }

@@ -12,6 +12,7 @@ use inferadb_terminal::error::{Error, Result};
 use rand::seq::IteratorRandom as _;
 use serde_json::{Value as Json, json};
 
+use crate::clients::kubernetes::built_in::Pod;
 use crate::clients::kubernetes::{Container, Object, kinds};
 use crate::database::containers::{NAME_LABEL, NAMESPACE, SERVER, SERVER_LABEL, STATUS};
 use crate::output::duration::short;
@@ -37,7 +38,7 @@ pub(super) enum Fault {
         name: String,
         pods: Vec<String>,
         /// A pod in another zone, which is deleted during the fault and must run again.
-        restarted: Object,
+        restarted: Box<Pod>,
     },
 }
 
@@ -82,11 +83,12 @@ impl Fault {
 
     pub(super) async fn zone(region: &Region, wanted: Option<&str>) -> Result<Self> {
         let nodes = region.api.list(kinds::NODE, None).await?;
-        let pods = region.api.list(kinds::POD, Some(NAMESPACE)).await?;
-        let zone_of = |pod: &Object| {
+        let pods = region.api.list_as(kinds::POD, Some(NAMESPACE), Pod::read);
+        let pods = pods.await?;
+        let zone_of = |pod: &Pod| {
             nodes
                 .iter()
-                .find(|node| Some(node.name()) == pod.text("/spec/nodeName"))?
+                .find(|node| Some(node.name()) == pod.spec.node_name.as_deref())?
                 .label("topology.kubernetes.io/zone")
         };
         let zones: BTreeSet<&str> = pods
@@ -127,7 +129,7 @@ impl Fault {
         Ok(Self::Zone {
             name: name.to_owned(),
             pods: isolated.map(|pod| pod.name().to_owned()).collect(),
-            restarted: restarted.clone(),
+            restarted: Box::new(restarted.clone()),
         })
     }
 
@@ -167,7 +169,7 @@ impl Fault {
         let servers = region.api.pods(SERVER).await?;
         let image = servers
             .first()
-            .and_then(|pod| pod.text("/spec/containers/0/image"))
+            .and_then(|pod| pod.spec.containers.first()?.image.as_deref())
             .unwrap_or_default();
         let timer = Object::new(kinds::JOB, namespace, NAME, timer(image, duration));
         let timer = region
@@ -206,9 +208,8 @@ impl Fault {
             .api
             .get(kinds::POD, Some(NAMESPACE), restarted.name())
             .await?;
-        let is_back = pod.is_some_and(|pod| {
-            pod.is_ready() && pod.text("/metadata/uid") != restarted.text("/metadata/uid")
-        });
+        let is_back = |pod: Pod| pod.is_ready() && pod.metadata.uid != restarted.metadata.uid;
+        let is_back = pod.map(Pod::read).transpose()?.is_some_and(is_back);
         Ok((!is_back).then(|| {
             Error::new(format!(
                 "{} did not run again while {name} was isolated",

@@ -10,7 +10,7 @@ use provider_requests::account::{ClusterName, DeleteVolumes, ListVolumes, Volume
 use tokio::time::Instant;
 
 use crate::clients::inventory::Cluster;
-use crate::clients::kubernetes::{Kubernetes, Object, kinds};
+use crate::clients::kubernetes::{Kubernetes, built_in, kinds};
 use crate::clients::provider::location;
 use crate::deployment::{Deployment, Remainder};
 use crate::output::duration::before;
@@ -128,22 +128,18 @@ fn name_of(cluster: &Cluster) -> ClusterName {
 /// DigitalOcean does not know the claims. If the cluster does not answer, they stay unknown.
 async fn add_claims(cluster: &Cluster, volumes: &mut [Volume]) {
     let list = async {
-        Kubernetes::connect(cluster)
-            .await?
-            .list(kinds::VOLUME, None)
-            .await
+        let api = Kubernetes::connect(cluster).await?;
+        (api.list_as(kinds::VOLUME, None, built_in::Volume::read)).await
     };
     let objects = before(Instant::now() + CLUSTER_TIMEOUT, list)
         .await
         .unwrap_or_default();
     for volume in volumes.iter_mut().filter(|it| it.claim.is_none()) {
-        let is_same = |it: &&Object| it.text("/spec/csi/volumeHandle") == Some(&volume.id);
-        volume.claim = objects.iter().find(is_same).and_then(|it| {
-            Some(format!(
-                "{}/{}",
-                it.text("/spec/claimRef/namespace")?,
-                it.text("/spec/claimRef/name")?
-            ))
+        volume.claim = objects.iter().find_map(|object| {
+            let claim = object.spec.claim_ref.as_ref()?;
+            let (namespace, name) = (claim.namespace.as_ref()?, claim.name.as_ref()?);
+            let is_same = object.spec.csi.as_ref()?.volume_handle == volume.id;
+            is_same.then(|| format!("{namespace}/{name}"))
         });
     }
 }

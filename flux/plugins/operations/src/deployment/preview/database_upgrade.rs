@@ -164,7 +164,7 @@ impl Running {
         };
         let mut pods = api.pods_with(None, CLIENT_LABEL).await?;
         pods.extend(api.pods_with(Some(NAMESPACE), STATUS.label).await?);
-        pods.retain(|pod| !matches!(pod.text("/status/phase"), Some("Succeeded" | "Failed")));
+        pods.retain(|pod| !pod.has_ended());
         let clients = pods.iter().map(|pod| {
             let name = format!("{} in {}", pod.qualified_name(), cluster.name);
             (name, libraries(&pod.0))

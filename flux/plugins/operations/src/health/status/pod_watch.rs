@@ -8,10 +8,11 @@ use inferadb_terminal::error::Result;
 use inferadb_terminal::output::print_warning;
 use tokio::time::Instant;
 
-use super::diagnosis::{Failure, PodProblem, owner, pod_problems};
+use super::diagnosis::{Failure, PodProblem, pod_problems};
 use super::text::MAX_CAUSE;
 use crate::clients::inventory::Cluster;
-use crate::clients::kubernetes::{Kubernetes, Object, kinds};
+use crate::clients::kubernetes::built_in::Pod;
+use crate::clients::kubernetes::{Kubernetes, kinds};
 use crate::output::one_line;
 use crate::output::progress::{Poll, Step, wait_until};
 use crate::secrets::redaction::{Redactor, read_secrets};
@@ -86,7 +87,7 @@ impl<'a> PodWatch<'a> {
             .collect();
         for (problem, failure) in &failing {
             let pod = problem.pod;
-            let group = format!("{}/{}", pod.namespace().unwrap_or_default(), owner(pod));
+            let group = format!("{}/{}", pod.namespace().unwrap_or_default(), pod.owner().1);
             // The advice for a pull changes with its cause. Other advice names a pod.
             let advice = (problem.cause.advice.clone()).filter(|_| *failure == Failure::Pull);
             if self.reported.insert((group, *failure, advice)) {
@@ -102,8 +103,8 @@ impl<'a> PodWatch<'a> {
         }))
     }
 
-    async fn pods(&self) -> Result<Vec<Object>> {
-        let mut pods = self.api.list(kinds::POD, None).await?;
+    async fn pods(&self) -> Result<Vec<Pod>> {
+        let mut pods = self.api.list_as(kinds::POD, None, Pod::read).await?;
         if !self.excused.is_empty() {
             for deployment in self.api.list(kinds::DEPLOYMENT, None).await? {
                 let layer = deployment.label("kustomize.toolkit.fluxcd.io/name");

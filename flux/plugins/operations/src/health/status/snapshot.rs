@@ -9,6 +9,7 @@ use tokio::time::Instant;
 
 use super::monitoring::Monitoring;
 use crate::clients::inventory::{Cluster, Role};
+use crate::clients::kubernetes::built_in::{Claim, Node, Pod, Workload};
 use crate::clients::kubernetes::{Kind, Kubernetes, Object, kinds};
 use crate::database::{HealthReport, read_health};
 use crate::health::standby::{self, Readiness};
@@ -60,7 +61,24 @@ pub(super) struct Snapshot {
     pub(super) monitoring: Result<Option<Monitoring>>,
     /// `None` unless the cluster is a standby.
     pub(super) standby: Option<Result<Readiness>>,
-    lists: BTreeMap<&'static str, Result<Vec<Object>>>,
+    /// `None` if they could not be read.
+    pub(super) nodes: Option<Vec<Node>>,
+    pub(super) pods: Vec<Pod>,
+    pub(super) claims: Vec<Claim>,
+    pub(super) workloads: Vec<Workload>,
+    lists: Lists,
+}
+
+/// The objects by the name of their kind.
+type Lists = BTreeMap<&'static str, Result<Vec<Object>>>;
+
+/// Takes the objects of a built-in kind out of the lists. A failure stays there, as a gap.
+fn take<T>(lists: &mut Lists, kind: Kind, read: impl Fn(Object) -> Result<T>) -> Option<Vec<T>> {
+    let objects = lists.remove(kind.name)?;
+    let typed = objects.and_then(|objects| objects.into_iter().map(read).collect());
+    typed
+        .map_err(|error| lists.insert(kind.name, Err(error)))
+        .ok()
 }
 
 impl Snapshot {
@@ -104,6 +122,9 @@ impl Snapshot {
             join_all(LISTED.iter().map(list)),
         );
         let readiness = readiness.map(|response| response.body.to_string());
+        let mut lists = Lists::from_iter(lists);
+        let workloads =
+            Workload::KINDS.map(|kind| take(&mut lists, kind, |object| Workload::of(kind, object)));
         Ok(Self {
             readiness,
             settings,
@@ -112,7 +133,11 @@ impl Snapshot {
             database,
             monitoring,
             standby,
-            lists: lists.into_iter().collect(),
+            nodes: take(&mut lists, kinds::NODE, Node::read),
+            pods: take(&mut lists, kinds::POD, Pod::read).unwrap_or_default(),
+            claims: take(&mut lists, kinds::VOLUME_CLAIM, Claim::read).unwrap_or_default(),
+            workloads: workloads.into_iter().flatten().flatten().collect(),
+            lists,
         })
     }
 

@@ -10,6 +10,7 @@ use time::OffsetDateTime;
 
 use super::consumers::{PRIMARY, Workload};
 use super::{Consumers, Site};
+use crate::clients::kubernetes::built_in::{self, Pod, WorkloadStatus};
 use crate::clients::kubernetes::{Kind, Object, kinds};
 use crate::database::read_health;
 use crate::output::duration::format_time;
@@ -69,36 +70,24 @@ impl Site<'_> {
         let Some(workload) = self.api.get(kind, namespace, name).await? else {
             return Ok(Poll::Done(()));
         };
-        let pointers = if kind == kinds::DAEMON_SET {
-            [
-                "/status/desiredNumberScheduled",
-                "/status/currentNumberScheduled",
-                "/status/updatedNumberScheduled",
-                "/status/numberAvailable",
-            ]
+        let workload = built_in::Workload::of(kind, workload)?;
+        let WorkloadStatus {
+            desired,
+            existing,
+            updated,
+            available,
+            ..
+        } = workload.status;
+        let observed = workload.number("/status/observedGeneration");
+        Ok(if observed < workload.number("/metadata/generation") {
+            Poll::Pending("waiting for its controller".to_owned())
+        } else if [existing, updated, available] == [desired; 3] {
+            Poll::Done(())
         } else {
-            [
-                "/spec/replicas",
-                "/status/replicas",
-                "/status/updatedReplicas",
-                "/status/availableReplicas",
-            ]
-        };
-        let [desired, existing, updated, available] =
-            pointers.map(|pointer| workload.number(pointer).unwrap_or_default());
-        Ok(
-            if workload.number("/status/observedGeneration")
-                < workload.number("/metadata/generation")
-            {
-                Poll::Pending("waiting for its controller".to_owned())
-            } else if [existing, updated, available] == [desired; 3] {
-                Poll::Done(())
-            } else {
-                Poll::Pending(format!(
-                    "{updated} of {desired} pods are new, {available} of {existing} are available"
-                ))
-            },
-        )
+            Poll::Pending(format!(
+                "{updated} of {desired} pods are new, {available} of {existing} are available"
+            ))
+        })
     }
 
     /// Flagger releases a changed Secret like a new image, and then copies it to the primary.
@@ -164,14 +153,11 @@ impl Site<'_> {
         let label = ("foundationdb.org/fdb-cluster-name", database.name());
         let list = async || self.api.pods_with(database.namespace(), label).await;
         let pods = list().await?;
-        let mut nodes: BTreeMap<Option<&str>, Vec<&Object>> = BTreeMap::new();
+        let mut nodes: BTreeMap<_, Vec<&Pod>> = BTreeMap::new();
         for pod in &pods {
-            nodes
-                .entry(pod.text("/spec/nodeName"))
-                .or_default()
-                .push(pod);
+            nodes.entry(&pod.spec.node_name).or_default().push(pod);
         }
-        let uid = |pod: &Object| pod.text("/metadata/uid").map(str::to_owned);
+        let uid = |pod: &Pod| pod.metadata.uid.clone();
         self.await_database(step, timeout).await?;
         for (index, evicted) in nodes.values().enumerate() {
             let position = format!("node {} of {}", index + 1, nodes.len());
@@ -197,7 +183,7 @@ impl Site<'_> {
         Ok(())
     }
 
-    async fn evict(&self, pod: &Object) -> Result<Poll<()>> {
+    async fn evict(&self, pod: &Pod) -> Result<Poll<()>> {
         let path = format!(
             "{}/{}/eviction",
             kinds::POD.path(pod.namespace()),
@@ -206,7 +192,7 @@ impl Site<'_> {
         let eviction = json!({
             "apiVersion": "policy/v1", "kind": "Eviction", "metadata": { "name": pod.name() },
             // The new pod has the same name, and a repeated request must not evict it.
-            "deleteOptions": { "preconditions": { "uid": pod.text("/metadata/uid") } },
+            "deleteOptions": { "preconditions": { "uid": pod.metadata.uid } },
         });
         match self
             .api

@@ -37,7 +37,7 @@ pub(super) fn diagnose_inputs(cluster: &Cluster, snapshot: &Snapshot, status: &m
         .list(kinds::KUSTOMIZATION)
         .is_some_and(<[Object]>::is_empty)
     {
-        let problems = pod_problems(cluster, snapshot.objects(kinds::POD));
+        let problems = pod_problems(cluster, &snapshot.pods);
         // `bootstrap` would only wait for the same pods.
         let next_step = if problems.iter().any(|it| it.cause.failure.is_some()) {
             "First repair the pods that fail".to_owned()

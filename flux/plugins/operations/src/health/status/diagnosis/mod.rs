@@ -22,7 +22,7 @@ use crate::clients::inventory::Cluster;
 use crate::clients::kubernetes::{Kind, Object};
 use crate::deployment::preview::PAGES_NOBODY;
 pub(super) use nodes::report_machines;
-pub(super) use pods::{Failure, PodProblem, owner, pod_problems};
+pub(super) use pods::{Failure, PodProblem, pod_problems};
 
 pub(super) fn diagnose(
     cluster: &Cluster,

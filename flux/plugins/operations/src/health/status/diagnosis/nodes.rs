@@ -6,7 +6,7 @@ use std::iter::repeat_n;
 use inferadb_terminal::error::Result;
 use provider_requests::cluster::Health;
 
-use crate::clients::kubernetes::{Object, kinds};
+use crate::clients::kubernetes::built_in::Node;
 use crate::health::status::model::{ClusterStatus, Etcd, ProblemKind, Ratio};
 use crate::health::status::snapshot::Snapshot;
 
@@ -34,28 +34,24 @@ pub(super) fn diagnose(snapshot: &Snapshot, health: &Result<Health>, status: &mu
             format!("its members were not checked: {}", error.problem()),
         ),
     }
-    let Some(nodes) = snapshot.list(kinds::NODE) else {
+    let Some(nodes) = &snapshot.nodes else {
         return;
     };
     status.nodes = Some(Ratio {
         ready: nodes.iter().filter(|node| node.is_ready()).count(),
         total: nodes.len(),
     });
-    let versions = |read: fn(&Object) -> Option<&str>| {
-        Vec::from_iter(
-            nodes
-                .iter()
-                .filter_map(read)
-                .map(str::to_owned)
-                .collect::<BTreeSet<_>>(),
-        )
+    let systems = || {
+        nodes
+            .iter()
+            .filter_map(|node| node.status.node_info.as_ref())
     };
-    status.kubernetes_versions = versions(|node| node.text("/status/nodeInfo/kubeletVersion"));
-    status.talos_versions = versions(|node| {
-        node.text("/status/nodeInfo/osImage")?
-            .strip_prefix("Talos (")?
-            .strip_suffix(')')
-    });
+    let talos =
+        systems().filter_map(|system| system.os_image.strip_prefix("Talos (")?.strip_suffix(')'));
+    let kubernetes = systems().map(|system| system.kubelet_version.as_str());
+    let distinct = |versions: BTreeSet<&str>| versions.into_iter().map(str::to_owned).collect();
+    status.kubernetes_versions = distinct(kubernetes.filter(|name| !name.is_empty()).collect());
+    status.talos_versions = distinct(talos.collect());
     for (name, versions) in [
         ("Talos", status.talos_versions.clone()),
         ("Kubernetes", status.kubernetes_versions.clone()),
@@ -131,11 +127,11 @@ pub(in crate::health::status) fn report_machines(health: &Health, status: &mut C
 
 /// Returns a name that a node's replacement has too. The nodes of spot and autoscaling pools have no
 /// name in Terraform, so they share one.
-pub(super) fn stable_name(node: &Object) -> String {
+pub(super) fn stable_name(node: &Node) -> String {
     format!("Node {}", node.label(NAME_LABEL).unwrap_or("of a pool"))
 }
 
-fn diagnose_node(node: &Object, status: &mut ClusterStatus) {
+fn diagnose_node(node: &Node, status: &mut ClusterStatus) {
     let subject = match node.label(NAME_LABEL) {
         Some(name) if name != node.name() => format!("Node {name} ({})", node.name()),
         _ => format!("Node {}", node.name()),
@@ -157,7 +153,7 @@ fn diagnose_node(node: &Object, status: &mut ClusterStatus) {
             status.error_of(kind, [stable_name(node)], &subject, cause);
         }
     }
-    if node.is("/spec/unschedulable") {
+    if node.spec.unschedulable == Some(true) {
         status.warning(subject, "cordoned");
     }
 }

@@ -5,14 +5,12 @@ use std::time::Duration;
 
 use container_errors::{Exit, Problem, short_image};
 use k8s_openapi::api::core::v1::ContainerStatus;
-use serde::Deserialize;
-use serde_json::Value;
 
 use super::subject;
 use crate::clients::inventory::Cluster;
-use crate::clients::kubernetes::{Object, kinds};
+use crate::clients::kubernetes::built_in::{Pod, age};
+use crate::clients::kubernetes::kinds;
 use crate::database::containers::SERVER_LABEL;
-use crate::output::duration::since;
 
 /// How long a pod that is not ready, and gives no reason, still counts as starting.
 const STARTUP: Duration = Duration::from_mins(2);
@@ -23,7 +21,7 @@ const PATIENCE: Duration = Duration::from_secs(30);
 
 /// The pods of one owner that are not ready. Replicas fail alike, so the first pod stands for all.
 pub(in crate::health::status) struct PodProblem<'a> {
-    pub(in crate::health::status) pod: &'a Object,
+    pub(in crate::health::status) pod: &'a Pod,
     pub(super) others: usize,
     pub(in crate::health::status) cause: Cause,
 }
@@ -87,36 +85,34 @@ impl PodProblem<'_> {
 
     /// Returns the failure of a pod that is unlikely to start without help.
     pub(in crate::health::status) fn lasting_failure(&self) -> Option<Failure> {
-        let created = self.pod.time("/metadata/creationTimestamp");
-        let is_new = created.is_some_and(|created| since(created) < PATIENCE);
+        let created = self.pod.metadata.creation_timestamp.as_ref();
+        let is_new = created.is_some_and(|created| age(created) < PATIENCE);
         (self.cause.failure).filter(|failure| *failure == Failure::Pull || !is_new)
     }
-}
-
-/// Returns the name of the object that has created a pod, or else the pod's own name.
-pub(in crate::health::status) fn owner(pod: &Object) -> &str {
-    pod.text("/metadata/ownerReferences/0/name")
-        .unwrap_or(pod.name())
 }
 
 /// Returns the problems of these pods, the most likely cause of the others first.
 pub(in crate::health::status) fn pod_problems<'a>(
     cluster: &Cluster,
-    pods: &'a [Object],
+    pods: &'a [Pod],
 ) -> Vec<PodProblem<'a>> {
-    let mut groups: BTreeMap<_, Vec<(&Object, Cause)>> = BTreeMap::new();
+    let mut groups: BTreeMap<_, Vec<(&Pod, Cause)>> = BTreeMap::new();
     for pod in pods {
         if let Some(cause) = cause(cluster, pod) {
-            let group = groups.entry((pod.namespace(), owner(pod)));
+            let group = groups.entry((pod.namespace(), pod.owner().1));
             group.or_default().push((pod, cause));
         }
     }
     // The pods of the CNI are in the network of their nodes, and all other pods wait for them.
-    let rank = |pod: &Object, cause: &Cause| {
+    let rank = |pod: &Pod, cause: &Cause| {
         let failure = cause.failure;
-        (failure.is_none(), !pod.is("/spec/hostNetwork"), failure)
+        (
+            failure.is_none(),
+            pod.spec.host_network != Some(true),
+            failure,
+        )
     };
-    let first = |group: Vec<(&'a Object, Cause)>| {
+    let first = |group: Vec<(&'a Pod, Cause)>| {
         let others = group.len().saturating_sub(1);
         let (pod, cause) = (group.into_iter()).min_by_key(|(pod, cause)| rank(pod, cause))?;
         Some(PodProblem { pod, others, cause })
@@ -127,11 +123,11 @@ pub(in crate::health::status) fn pod_problems<'a>(
 }
 
 /// Returns why a pod is not ready.
-pub(super) fn cause(cluster: &Cluster, pod: &Object) -> Option<Cause> {
-    if pod.text("/metadata/deletionTimestamp").is_some() {
+pub(super) fn cause(cluster: &Cluster, pod: &Pod) -> Option<Cause> {
+    if pod.metadata.deletion_timestamp.is_some() {
         return None;
     }
-    if matches!(pod.text("/status/phase"), Some("Succeeded" | "Failed")) {
+    if pod.has_ended() {
         // Other owners replace such a pod at once, or report that it is missing.
         let text = "it has ended, as in a reboot of its node. The operator recreates it within \
                     minutes. If not, delete the pod, but not its volume claim";
@@ -147,65 +143,56 @@ pub(super) fn cause(cluster: &Cluster, pod: &Object) -> Option<Cause> {
         let text = format!("{}: {}", scheduled.reason, scheduled.message);
         return Some(Cause::new(Some(Failure::Unschedulable), text));
     }
+    let status = &pod.status;
     let containers = || {
-        pod.items("/status/initContainerStatuses")
+        (status
+            .init_container_statuses
             .iter()
-            .chain(pod.items("/status/containerStatuses"))
+            .chain(&status.container_statuses))
+        .flatten()
     };
-    if let Some(cause) = containers().find_map(|it| container_failure(cluster, pod, it)) {
+    if let Some(cause) = containers().find_map(|status| container_failure(cluster, pod, status)) {
         return Some(cause);
     }
-    let is_job = pod.text("/metadata/ownerReferences/0/kind") == Some("Job")
-        && pod.text("/status/phase") == Some("Running");
-    if is_job
-        || pod
-            .time("/status/startTime")
-            .is_some_and(|start| since(start) < STARTUP)
-    {
+    let is_starting = (status.start_time.as_ref()).is_some_and(|start| age(start) < STARTUP);
+    if is_starting || (pod.owner().0 == "Job" && pod.is_running()) {
         return None;
     }
-    let unready = containers()
-        .find(|container| container["ready"] != true && container["state"]["running"].is_object());
-    let text = match unready.and_then(|container| container["name"].as_str()) {
+    let unready = containers().find(|container| {
+        !container.ready && (container.state.as_ref()).is_some_and(|state| state.running.is_some())
+    });
+    let text = match unready.map(|container| container.name.as_str()) {
         Some("region-gate") => {
             "the region gate is closed: the log of `region-gate` says why".to_owned()
         }
         Some(name) => format!("container {name} fails its readiness probe"),
-        None if pod.text("/status/phase") == Some("Running") => {
-            "its node does not report".to_owned()
-        }
+        None if pod.is_running() => "its node does not report".to_owned(),
         None => "its containers have not started. Its events say why".to_owned(),
     };
     Some(Cause::new(None, text))
 }
 
-fn container_failure(cluster: &Cluster, pod: &Object, status: &Value) -> Option<Cause> {
-    let container = match ContainerStatus::deserialize(status) {
-        Ok(container) => container,
-        Err(error) => {
-            let text = format!("cannot read the status of one of its containers: {error}");
-            return Some(Cause::new(None, text));
-        }
-    };
-    let mut cause = match Problem::of(&container)? {
+fn container_failure(cluster: &Cluster, pod: &Pod, container: &ContainerStatus) -> Option<Cause> {
+    let mut cause = match Problem::of(container)? {
         Problem::Pull(error) => Cause {
             failure: Some(Failure::Pull),
             text: format!("node `{}` {error}", node(pod)),
             advice: Some(error.cause().advice(cluster.is_on_docker())),
         },
         Problem::Config(message) => {
-            let text = format!("{message}, {}", place(pod, &container));
+            let text = format!("{message}, {}", place(pod, container));
             Cause::new(Some(Failure::Config), text)
         }
-        Problem::Exit(exit) => crash(cluster, pod, &container, &exit),
+        Problem::Exit(exit) => crash(cluster, pod, container, &exit),
     };
-    if let Some(reason) = status["state"]["waiting"]["reason"].as_str() {
+    let waiting = (container.state.as_ref()).and_then(|state| state.waiting.as_ref());
+    if let Some(reason) = waiting.and_then(|waiting| waiting.reason.as_ref()) {
         cause.text = format!("{reason}: {}", cause.text);
     }
     Some(cause)
 }
 
-fn crash(cluster: &Cluster, pod: &Object, container: &ContainerStatus, exit: &Exit) -> Cause {
+fn crash(cluster: &Cluster, pod: &Pod, container: &ContainerStatus, exit: &Exit) -> Cause {
     let name = &container.name;
     let text = format!(
         "container {name} exits with code {} ({}), {} restarts, {}",
@@ -243,18 +230,16 @@ fn crash(cluster: &Cluster, pod: &Object, container: &ContainerStatus, exit: &Ex
 }
 
 /// Whether a container has a probe after whose failure the kubelet restarts the container.
-fn has_restarting_probe(pod: &Object, name: &str) -> bool {
-    let mut containers = (pod.items("/spec/containers").iter())
-        .chain(pod.items("/spec/initContainers"))
-        .filter(|container| container["name"] == name);
-    containers.any(|it| it["livenessProbe"].is_object() || it["startupProbe"].is_object())
+fn has_restarting_probe(pod: &Pod, name: &str) -> bool {
+    let mut own = pod.containers().filter(|container| container.name == name);
+    own.any(|container| container.liveness_probe.is_some() || container.startup_probe.is_some())
 }
 
-fn place(pod: &Object, container: &ContainerStatus) -> String {
+fn place(pod: &Pod, container: &ContainerStatus) -> String {
     let image = short_image(&container.image);
     format!("with image `{image}` on node `{}`", node(pod))
 }
 
-fn node(pod: &Object) -> &str {
-    pod.text("/spec/nodeName").unwrap_or_default()
+fn node(pod: &Pod) -> &str {
+    pod.spec.node_name.as_deref().unwrap_or_default()
 }

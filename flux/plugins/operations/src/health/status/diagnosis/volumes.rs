@@ -2,11 +2,11 @@
 //! the size. `apply` waits for each new error, so a larger volume is done once it has its capacity.
 
 use inferadb_go_compat::built_in::parse_quantity;
-use serde_json::Value as Json;
 
 use super::subject;
 use crate::clients::inventory::Cluster;
-use crate::clients::kubernetes::{Object, kinds};
+use crate::clients::kubernetes::built_in::{Claim, Pod};
+use crate::clients::kubernetes::kinds;
 use crate::health::status::model::{ClusterStatus, ProblemKind};
 use crate::health::status::snapshot::Snapshot;
 
@@ -18,15 +18,14 @@ pub(super) fn diagnose(cluster: &Cluster, snapshot: &Snapshot, status: &mut Clus
     if cluster.is_on_docker() {
         return;
     }
-    for claim in snapshot.objects(kinds::VOLUME_CLAIM) {
+    for claim in &snapshot.claims {
         let Some(cause) = shortfall(claim) else {
             continue;
         };
         let subject = subject(kinds::VOLUME_CLAIM, claim);
-        let pods = snapshot.objects(kinds::POD);
         // The file system only grows on a node, so the cloud's part is all that can be awaited.
         if claim.condition("FileSystemResizePending").is_some()
-            && !pods.iter().any(|pod| mounts(pod, claim))
+            && !snapshot.pods.iter().any(|pod| mounts(pod, claim))
         {
             status.warning(subject, cause);
         } else {
@@ -35,27 +34,35 @@ pub(super) fn diagnose(cluster: &Cluster, snapshot: &Snapshot, status: &mut Clus
     }
 }
 
-fn shortfall(claim: &Object) -> Option<String> {
-    let capacity = &claim.0["status"]["capacity"]["storage"];
-    let bytes = parse_quantity(capacity)?;
-    let sizes = [
-        &claim.0["spec"]["resources"]["requests"]["storage"],
-        &claim.0["metadata"]["annotations"][WANTED_SIZE],
-    ];
-    let is_larger = |size: &&Json| parse_quantity(size).is_some_and(|size| size > bytes);
-    let wanted = sizes.into_iter().find(is_larger)?;
-    let conditions = claim.items("/status/conditions").iter();
-    let mut messages = conditions.filter_map(|condition| condition["message"].as_str());
+fn shortfall(claim: &Claim) -> Option<String> {
+    let bytes = |size: &str| parse_quantity(&size.into());
+    let capacity = &claim.status.capacity.as_ref()?.get("storage")?.0;
+    let actual = bytes(capacity)?;
+    let requested = || {
+        Some(
+            &claim
+                .spec
+                .resources
+                .as_ref()?
+                .requests
+                .as_ref()?
+                .get("storage")?
+                .0,
+        )
+    };
+    let annotated = || claim.metadata.annotations.as_ref()?.get(WANTED_SIZE);
+    let mut sizes = requested().into_iter().chain(annotated());
+    let wanted = sizes.find(|size| bytes(size) > Some(actual))?;
+    let conditions = claim.status.conditions.iter().flatten();
+    let mut messages = conditions.filter_map(|condition| condition.message.as_deref());
     let reason = messages.next_back().unwrap_or("its events say why");
     Some(format!(
-        "its volume has {} instead of {}: {reason}",
-        capacity.as_str()?,
-        wanted.as_str()?
+        "its volume has {capacity} instead of {wanted}: {reason}"
     ))
 }
 
-fn mounts(pod: &Object, claim: &Object) -> bool {
-    let mut volumes = pod.items("/spec/volumes").iter();
-    pod.namespace() == claim.namespace()
-        && volumes.any(|volume| volume["persistentVolumeClaim"]["claimName"] == claim.name())
+fn mounts(pod: &Pod, claim: &Claim) -> bool {
+    let volumes = pod.spec.volumes.iter().flatten();
+    let mut claims = volumes.filter_map(|volume| volume.persistent_volume_claim.as_ref());
+    pod.namespace() == claim.namespace() && claims.any(|used| used.claim_name == claim.name())
 }
