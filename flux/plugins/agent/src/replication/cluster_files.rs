@@ -5,14 +5,12 @@
 //! takes the list of its peers from the first client that asks.
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow, ensure};
+use dns_query::{Role, ask, normalize};
 use futures_util::future::join_all;
 use reqwest::Client;
-use simple_dns::rdata::RData;
-use simple_dns::{CLASS, Name, Packet, PacketFlag, Question, TYPE};
-use tokio::net::UdpSocket;
+use simple_dns::TYPE;
 
 use super::folder::{Folder, HOSTS, LOCAL, REMOTE};
 use crate::context::Context;
@@ -20,8 +18,6 @@ use crate::http::{cluster_client, fetch};
 
 /// The headless Service `fdb-status`, which each region has.
 const SERVICE: &str = "fdb-status.inferadb.svc.cluster.local";
-const DNS_TIMEOUT: Duration = Duration::from_secs(2);
-const DNS_ATTEMPTS: usize = 2;
 
 pub(crate) struct Discovery {
     pub(crate) http: Client,
@@ -99,30 +95,11 @@ impl Discovery {
 
     /// Returns the addresses of a name in the active region.
     async fn resolve(&self, name: &str) -> Result<Vec<Ipv4Addr>> {
-        let mut query = Packet::new_query(rand::random());
-        query.set_flags(PacketFlag::RECURSION_DESIRED);
-        let question = Question::new(Name::new(name)?, TYPE::A.into(), CLASS::IN.into(), false);
-        query.questions.push(question);
-        let request = query.build_bytes_vec()?;
-        let exchange = async || {
-            let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0)).await.ok()?;
-            socket.connect(self.dns).await.ok()?;
-            socket.send(&request).await.ok()?;
-            let mut buffer = vec![0; 4096];
-            let length = socket.recv(&mut buffer).await.ok()?;
-            let answer = Packet::parse(buffer.get(..length)?).ok()?;
-            let addresses = answer.answers.iter().filter_map(|it| match &it.rdata {
-                RData::A(record) => Some(Ipv4Addr::from(record.address)),
-                _ => None,
-            });
-            (answer.id() == query.id()).then(|| addresses.collect())
-        };
-        for _ in 0..DNS_ATTEMPTS {
-            if let Ok(Some(addresses)) = tokio::time::timeout(DNS_TIMEOUT, exchange()).await {
-                return Ok(addresses);
-            }
-        }
-        Err(anyhow!("the DNS server {} does not answer", self.dns))
+        let answer = ask(self.dns, Role::Resolver, name, TYPE::A).await;
+        let answer = answer.map_err(|problem| anyhow!("the DNS server {problem}"))?;
+        let name = normalize(name);
+        let addresses = answer.values(&name, TYPE::A).map(str::parse);
+        Ok(addresses.collect::<Result<_, _>>()?)
     }
 }
 

@@ -3,12 +3,11 @@
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 
+use dns_query::{Answer, Role, ask};
 use futures_util::future::join_all;
 use inferadb_environment::settings::record_name;
 use inferadb_terminal::error::{Error, Result};
 use simple_dns::TYPE;
-
-use super::query::{Answer, Role, ask};
 
 /// Most zones have at most four servers, and those of a registry change together.
 const MAX_SERVERS: usize = 4;

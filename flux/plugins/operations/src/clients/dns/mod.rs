@@ -1,10 +1,9 @@
 //! What the internet's DNS says right now. A resolver would keep the answer from before a change
 //! for hours, so it is only asked where the servers are (docs/architecture-decisions/apps.md).
 //!
-//! `authority` follows the referrals to the servers of a zone, and `query` asks one server.
+//! `authority` follows the referrals to the servers of a zone.
 
 mod authority;
-mod query;
 
 use std::net::{IpAddr, SocketAddr};
 
@@ -12,7 +11,7 @@ use clap::Args;
 use inferadb_terminal::error::{Error, Result};
 
 pub(crate) use authority::Dns;
-pub(crate) use query::normalize;
+pub(crate) use dns_query::normalize;
 
 const SKIP: &str = "If this network blocks DNS to the internet, pass `--skip-dns-check`.";
 

@@ -12,45 +12,49 @@ use tokio::net::{TcpStream, UdpSocket};
 const ATTEMPTS: usize = 2;
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 
-pub(super) struct Record {
-    pub(super) name: String,
-    pub(super) kind: TYPE,
+/// A resource record.
+pub struct Record {
+    /// Its name, in the form of [`normalize`].
+    pub name: String,
+    /// Its type.
+    pub kind: TYPE,
     /// The address or the name that it points to. Empty for other types.
-    pub(super) value: String,
+    pub value: String,
 }
 
 /// An answer without an error. It has no records if the name does not exist.
-pub(super) struct Answer {
-    pub(super) is_authoritative: bool,
+pub struct Answer {
+    /// Whether the server has the zone itself.
+    pub is_authoritative: bool,
     /// The records of all sections, with those of a referral.
-    pub(super) records: Vec<Record>,
+    pub records: Vec<Record>,
 }
 
+/// What a server is asked as.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Role {
+pub enum Role {
+    /// It asks other servers.
     Resolver,
+    /// It answers from its own zones.
     NameServer,
 }
 
 impl Answer {
-    pub(super) fn values(&self, name: &str, kind: TYPE) -> impl Iterator<Item = &str> {
+    /// Returns the values of the records with this name and type.
+    pub fn values(&self, name: &str, kind: TYPE) -> impl Iterator<Item = &str> {
         let records = self.records.iter();
         let own = records.filter(move |it| it.name == name && it.kind == kind);
         own.map(|it| it.value.as_str())
     }
 }
 
-pub(crate) fn normalize(name: &str) -> String {
+/// Returns a name in lower case, without its final dot.
+pub fn normalize(name: &str) -> String {
     name.trim_end_matches('.').to_lowercase()
 }
 
-/// The error says how the server has failed.
-pub(super) async fn ask(
-    server: SocketAddr,
-    role: Role,
-    name: &str,
-    kind: TYPE,
-) -> Result<Answer, String> {
+/// Asks a server for the records of a name. The error says how the server has failed.
+pub async fn ask(server: SocketAddr, role: Role, name: &str, kind: TYPE) -> Result<Answer, String> {
     let mut query = Packet::new_query(rand::random());
     if role == Role::Resolver {
         query.set_flags(PacketFlag::RECURSION_DESIRED);
