@@ -53,6 +53,17 @@ pub const BUNDLE: &str = "inferadb.com/bundle";
 pub const REPLACES: &str = "inferadb.com/replaces";
 /// Address of a machine that the user lists. On machines.
 pub const ADDRESS: &str = "inferadb.com/address";
+/// Name of the group that has launched a machine.
+pub const GROUP: &str = "inferadb.com/group";
+/// Revision of a group's machine. On a group or its template, the revision of new machines.
+pub const REVISION: &str = "inferadb.com/revision";
+/// Marks a machine that the provider has taken out of its group, or is about to. The value is
+/// the machine's own ID, because a copy of the machine has the same tags.
+pub const DETACHED: &str = "inferadb.com/detached";
+/// All zones of a group's pool, separated by spaces.
+pub const POOL_ZONES: &str = "inferadb.com/zones";
+/// The image of machines, where the cloud does not report it.
+pub const IMAGE: &str = "inferadb.com/image";
 /// Value of [`COMPLETION`] once the resource was created completely.
 pub const FINISHED: &str = "finished";
 /// Value of [`COMPLETION`] until then.

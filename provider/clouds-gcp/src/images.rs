@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use clouds::ResourceKind::Cluster;
 use clouds::gcp::naming;
+use clouds::tags::IMAGE;
 use clouds::{Bucket, ClusterRef, DiskImageApi, DiskImageSource, DiskImageSpec, Error, Result};
 use clouds_macros::async_trait;
 use futures_util::StreamExt;
@@ -17,7 +18,7 @@ use crate::client::Gcp;
 use crate::compute::Location::Global;
 use crate::compute::{CACHED, FRESH, Kind};
 use crate::failure::{if_exists, poll};
-use crate::machines::template::{IMAGE, tags_in};
+use crate::machines::template::tags_in;
 use crate::machines::{node, user_data};
 use crate::storage::StorageBucket;
 

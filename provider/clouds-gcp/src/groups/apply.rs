@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use clouds::gcp::naming;
+use clouds::tags::{GROUP, POOL_ZONES, REVISION};
 use clouds::{GroupSpec, MachineApi, NodeTemplate, Result};
 use futures_util::future::try_join_all;
 use google_cloud_compute_v1::model::managed_instance::InstanceStatus;
@@ -12,14 +13,14 @@ use google_cloud_compute_v1::model::{
 };
 
 use super::policies;
-use super::state::{POOL_ZONES, REVISION, as_backend, is_leaving, managers, members};
+use super::state::{as_backend, is_leaving, managers, members};
 use crate::anchors::{Anchor, GroupLimits};
 use crate::balancer::{INGRESS_PORTS, named_ports, targets};
 use crate::client::Gcp;
 use crate::compute::Location::{Global, Zone};
 use crate::compute::{FRESH, Kind, change, last_segment, to_json, unsigned};
 use crate::failure::{IN_USE, if_exists, unless};
-use crate::machines::template::{GROUP, item, properties};
+use crate::machines::template::{item, properties};
 
 /// Describes the nodes of an empty group for the autoscaler (`cloudprovider/gce/templates.go` in
 /// kubernetes/autoscaler).

@@ -95,7 +95,7 @@ impl GroupApi for Gcp {
             if machine_ids.iter().any(|other| other == id)
                 && !state::is_leaving(&member)
                 && let Some(node) = node::find(self, id).await?
-                && if_exists(node.set_tag(self, state::DETACHED, id).await)?.is_some()
+                && if_exists(node.set_tag(self, clouds::tags::DETACHED, id).await)?.is_some()
             {
                 paths.push(self.compute.path::<Instance>(&node.location(), id));
             }

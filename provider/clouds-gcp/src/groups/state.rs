@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use clouds::ResourceKind::{Cluster, Region};
+use clouds::tags::{DETACHED, GROUP, IMAGE, POOL_ZONES, REVISION};
 use clouds::{
     Group, GroupMachine, GroupSize, Groups, LaunchFailure, MachineStatus, Result, Spot, tags,
 };
@@ -19,13 +20,7 @@ use crate::client::Gcp;
 use crate::compute::{CACHED, Kind, Location, last_segment, pages, unsigned};
 use crate::failure::{Failure, if_exists};
 use crate::machines::node::{self, Node};
-use crate::machines::template::{GROUP, IMAGE, tags_in};
-
-// Tags of templates and their instances.
-pub(super) const REVISION: &str = "inferadb.com/revision";
-pub(super) const POOL_ZONES: &str = "inferadb.com/zones";
-/// Tag of instances that the provider has taken out of their group, or is about to.
-pub(super) const DETACHED: &str = "inferadb.com/detached";
+use crate::machines::template::tags_in;
 
 pub(super) async fn managers(
     cloud: &Gcp,

@@ -14,7 +14,7 @@ use google_cloud_compute_v1::model::{
 use serde_json::json;
 
 use super::template::{
-    GROUP, IMAGE, SECRET_CLUSTER, SECRET_PREFIX, TAGS, USER_DATA, item, role_tag, tags_in, value,
+    SECRET_CLUSTER, SECRET_PREFIX, TAGS, USER_DATA, item, role_tag, tags_in, value,
 };
 use crate::client::Gcp;
 use crate::compute::{CACHED, Kind, Location, change, last_segment};
@@ -125,7 +125,7 @@ impl Node {
             return !self.is_recorded;
         }
         // The group `CLUSTER-POOL--ZONE` names its instances `GROUP-XXXX`.
-        let group = self.tag(GROUP);
+        let group = self.tag(tags::GROUP);
         !group.starts_with(&format!("{}-", self.cluster_id()))
             || !group.contains("--")
             || self
@@ -186,7 +186,7 @@ impl Node {
             private_ip: self.private_ip(),
             public_ip: access.and_then(|access| access.nat_ip.as_ref()?.parse().ok()),
             talos_address: None,
-            image_id: self.tag(IMAGE).to_owned(),
+            image_id: self.tag(tags::IMAGE).to_owned(),
             bundle_fingerprint: self.tag(tags::BUNDLE).to_owned(),
             tags: self
                 .instance

@@ -15,12 +15,6 @@ pub(crate) const USER_DATA: &str = "user-data";
 /// Metadata key with the provider's tags in JSON. They do not fit into labels.
 pub(crate) const TAGS: &str = "inferadb-tags";
 
-/// Tag with the image, which an instance does not report.
-pub(crate) const IMAGE: &str = "inferadb.com/image";
-
-/// Tag of the instances of a group with its name.
-pub(crate) const GROUP: &str = "inferadb.com/group";
-
 /// Start of the ID of a single instance's secret. The name of the instance follows.
 pub(super) const SECRET_PREFIX: &str = "inferadb-node-";
 /// Annotation of that secret with the ID of the cluster.
@@ -88,7 +82,7 @@ pub(crate) fn properties(
         (tags::ROLE, spec.role.as_str()),
         (tags::POOL, &spec.pool),
         (tags::BUNDLE, &spec.bundle_fingerprint),
-        (IMAGE, &spec.image_id),
+        (tags::IMAGE, &spec.image_id),
     ];
     let mut own = spec.tags.clone();
     own.retain(|key, _| key.starts_with(tags::PREFIX));

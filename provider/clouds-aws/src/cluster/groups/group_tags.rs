@@ -6,21 +6,12 @@ use clouds::{ClusterRef, GroupSpec, NodeTemplate, Result, Scope};
 use crate::call::Api;
 use crate::client::Aws;
 use crate::tags::{self, Tags};
+pub(super) use crate::tags::{DETACHED, GROUP, IMAGE, POOL_ZONES as ZONES, REVISION};
 
 /// Set while a cluster has groups or launch templates. On its anchor.
 pub(super) const HAS_GROUPS: &str = "inferadb.com/groups";
-/// Name of the group that has launched an instance.
-pub(super) const GROUP: &str = "inferadb.com/group";
-/// The revision of an instance. On a group, that of new instances.
-pub(super) const REVISION: &str = "inferadb.com/revision";
-/// The instance's own ID, once the provider detaches it. A copy of the instance has another ID.
-pub(super) const DETACHED: &str = "inferadb.com/detached";
-/// All zones of the pool, separated by spaces. On groups, like the next two.
-pub(super) const ZONES: &str = "inferadb.com/zones";
-/// `ID:VERSION` of the launch template.
+/// `ID:VERSION` of the launch template. On groups.
 pub(super) const TEMPLATE: &str = "inferadb.com/launch-template";
-/// The AMI in that version.
-pub(super) const IMAGE: &str = "inferadb.com/image";
 /// EC2 sets it on instances from a launch template. No one else can.
 pub(super) const LAUNCHED_FROM: &str = "aws:ec2launchtemplate:id";
 
