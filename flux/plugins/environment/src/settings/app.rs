@@ -158,29 +158,25 @@ pub enum PodSecurity {
 #[keys]
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
+#[serde(default)]
 pub struct Quota {
     /// CPU cores. Defaults to 4.
-    #[serde(default = "default_number::<4>")]
     #[schemars(range(min = 1), example = 8)]
     #[change(Free)]
     pub cpu: u32,
     /// Memory in GiB. Defaults to 8.
-    #[serde(default = "default_number::<8>")]
     #[schemars(range(min = 1), example = 16)]
     #[change(Free)]
     pub memory_gib: u32,
     /// Volumes in GiB. With 0, the app gets no bucket for their backups. Defaults to 100.
-    #[serde(default = "default_number::<100>")]
     #[schemars(example = 500)]
     #[change(Free)]
     pub storage_gib: u32,
     /// Pods that have not ended. Defaults to 40.
-    #[serde(default = "default_number::<40>")]
     #[schemars(range(min = 1), example = 100)]
     #[change(Free)]
     pub pods: u32,
     /// Memory limit in GiB of each container that sets none. Defaults to 2.
-    #[serde(default = "default_number::<2>")]
     #[schemars(range(min = 1), example = 4)]
     #[schemars(extend("x-format" = 3))]
     #[change(Free)]
