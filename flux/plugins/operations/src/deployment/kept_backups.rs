@@ -70,7 +70,10 @@ pub(crate) async fn list(
 }
 
 /// Returns the replicas whose backup store was in a lost region. No store leads to them any more.
-pub(super) async fn orphaned_replicas(deployment: &Deployment) -> Result<Vec<String>> {
+pub(super) async fn orphaned_replicas(
+    deployment: &Deployment,
+    kept: &[String],
+) -> Result<Vec<String>> {
     let settings = deployment.settings();
     let (Some(home), Some(prefix), Some(place), false) = (
         deployment.environment.home(),
@@ -81,7 +84,6 @@ pub(super) async fn orphaned_replicas(deployment: &Deployment) -> Result<Vec<Str
         return Ok(Vec::new());
     };
     let prefix = format!("{prefix}-{}-", deployment.name());
-    let stores = list(deployment, None).await?;
     let place = location(home.cloud(), place);
     let mut buckets = deployment
         .provider
@@ -89,7 +91,9 @@ pub(super) async fn orphaned_replicas(deployment: &Deployment) -> Result<Vec<Str
         .await?;
     buckets.retain(|name| {
         let source = name.rsplit_once("-replica-").map(|(source, _)| source);
-        source.is_some_and(|it| it.starts_with(&prefix) && !stores.contains_key(it))
+        source.is_some_and(|source| {
+            source.starts_with(&prefix) && kept.iter().all(|store| store != source)
+        })
     });
     Ok(buckets)
 }

@@ -57,17 +57,18 @@ impl Outcome {
         for volumes in volumes {
             remaining.extend(volumes.remainders(deployment).await?);
         }
+        let kept_backups = kept_backups::list(deployment, region).await?;
+        let kept_backups: Vec<String> = kept_backups.into_keys().collect();
         if region.is_none() {
-            remaining.extend(deployment.shared_remainders().await?);
+            remaining.extend(deployment.shared_remainders(&kept_backups).await?);
         }
         let home = deployment.environment.home();
-        let kept_backups = kept_backups::list(deployment, region).await?;
         Ok(Self {
             environment: deployment.name().to_owned(),
             region: region.map(str::to_owned),
             deleted,
             remaining,
-            kept_backups: kept_backups.into_keys().collect(),
+            kept_backups,
             has_replicas: home.is_some_and(|it| it.facts().has_replicas),
             guide: deployment.settings().release.page(GUIDE),
         })

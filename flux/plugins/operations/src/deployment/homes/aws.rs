@@ -6,7 +6,7 @@ use inferadb_terminal::error::Result;
 use super::remainder::Remainder;
 use crate::deployment::{Deployment, kept_backups};
 
-pub(super) async fn remainders(deployment: &Deployment) -> Result<Vec<Remainder>> {
+pub(super) async fn remainders(deployment: &Deployment, kept: &[String]) -> Result<Vec<Remainder>> {
     let prices = deployment.read(Environment::prices).await?;
     let kinds = [
         ("S3 bucket", "aws_s3_bucket", "bucket", 0.0),
@@ -27,7 +27,7 @@ pub(super) async fn remainders(deployment: &Deployment) -> Result<Vec<Remainder>
         ("budget", "aws_budgets_budget", "name", 0.0),
     ];
     let mut remaining = Remainder::of_account(deployment, &kinds).await?;
-    for name in kept_backups::orphaned_replicas(deployment).await? {
+    for name in kept_backups::orphaned_replicas(deployment, kept).await? {
         remaining.push(Remainder::new("replica of a lost region", &name, 0.0));
     }
     if let Some((domain, _)) = deployment.domain().zip(deployment.zone().await?) {

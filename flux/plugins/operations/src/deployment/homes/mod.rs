@@ -88,11 +88,12 @@ impl Deployment {
         }
     }
 
-    /// Lists what belongs to no region, and therefore outlives `destroy`.
-    pub(crate) async fn shared_remainders(&self) -> Result<Vec<Remainder>> {
+    /// Lists what belongs to no region, and therefore outlives `destroy`. `kept` has the
+    /// buckets of the backup stores that remain.
+    pub(crate) async fn shared_remainders(&self, kept: &[String]) -> Result<Vec<Remainder>> {
         match self.environment.home() {
             None => Ok(Vec::new()),
-            Some(Home::Aws) => aws::remainders(self).await,
+            Some(Home::Aws) => aws::remainders(self, kept).await,
             Some(Home::DigitalOcean) => digitalocean::remainders(self).await,
             Some(Home::Gcp) => gcp::remainders(self).await,
         }
