@@ -18,7 +18,10 @@ list_checksums() (
   for tool in terraform tofu kustomize helm; do
     for architecture in amd64 arm64; do
       locate $tool $architecture
-      published_checksum | grep -xE '[0-9a-f]{64} +[A-Za-z0-9._-]+' ||
+      # Only Helm has a list for each architecture.
+      [[ $url/$checksums == "${listed-}" ]] || download "$url/$checksums" checksums || : >checksums
+      listed=$url/$checksums
+      select_checksum <checksums | grep -xE '[0-9a-f]{64} +[A-Za-z0-9._-]+' ||
         fail "Cannot get the checksum of $url/$archive. Nothing was changed. Check your connection, and run the command again."
     done
   done

@@ -14,9 +14,9 @@ const NAME: &str = concat!("Ac", "me/platform");
 const ADDRESS: &str = concat!("ac", "me/inferadb");
 
 /// Formatting all crates would take most of the test's time. `curl` answers with a list of
-/// checksums, which has the archive that the script looks for.
+/// checksums, which has the archive that the script looks for, for both architectures.
 const SHELL: &str = r#"cargo() { [ "$1" = fmt ] || command cargo --offline "$@"; }
-curl() { [ -z "${OFFLINE:-}" ] && printf '%064d  %s\n' 1 other.zip 2 "$archive" >"${*: -2:1}"; }
+curl() { [ -z "${OFFLINE:-}" ] && printf '%064d  %s\n' 1 other.zip 2 "${archive/arm64/amd64}" 2 "${archive/amd64/arm64}" >"${*: -2:1}"; }
 export -f cargo curl
 exec bash "$@""#;
 
