@@ -300,7 +300,11 @@ fn each_cluster_still_reads_the_secrets_after_a_person_has_lost_access() {
         .says(&format!("{leaving} can still decrypt"))
         .says("They are dns.");
     let listed = production.run("secrets list production -o json").json();
-    assert_eq!(listed["secrets"][0]["changed"], "2020-01-01T00:00:00Z");
+    // Each apply creates the keys that buckets lack, whatever it changes.
+    let first = listed["secrets"][0]["key"].as_str().unwrap();
+    assert!(first.starts_with("bucket-nyc1-"), "{first}");
+    let dns = listed["secrets"].as_array().unwrap().last().unwrap();
+    assert_eq!(dns["changed"], "2020-01-01T00:00:00Z");
     production.run("doctor").hides(&["SOPS_AGE_KEY_FILE"]);
     let readers = "git pull -q origin main; rm -r home/.config/sops
         for it in joining leaving nyc1 sfo1; do
