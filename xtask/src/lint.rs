@@ -27,6 +27,9 @@ const LINTERS: &[(&str, &[&str], Check)] = &[
     ("site", site::TOOLS, site::build),
     ("cargo-deny", &["cargo-deny"], dependencies),
     ("cargo-machete", &["cargo-machete"], unused_dependencies),
+    ("import cycles", &[], |sh| {
+        Ok(cmd!(sh, "xtask/scripts/import-cycles.sh").quiet().run()?)
+    }),
     ("frozen folders", &[], freeze::check_unchanged),
     ("clippy", &[], clippy),
     ("protobuf code", &[], |sh| protobuf::run(sh, true)),
