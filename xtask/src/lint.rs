@@ -5,7 +5,7 @@ use toolbox::Toolbox;
 use xshell::{Shell, cmd};
 
 use crate::cargo::Build;
-use crate::generate::protobuf;
+use crate::generate::{MODULE_TOOLS, module_pages, protobuf};
 use crate::report::Report;
 use crate::workspace::files;
 use crate::{docs, freeze, links, messages, preflight, site};
@@ -27,10 +27,16 @@ const LINTERS: &[(&str, &[&str], Check)] = &[
     ("site", site::TOOLS, site::build),
     ("cargo-deny", &["cargo-deny"], dependencies),
     ("cargo-machete", &["cargo-machete"], unused_dependencies),
+    ("import cycles", &[], |sh| {
+        Ok(cmd!(sh, "xtask/scripts/import-cycles.sh").quiet().run()?)
+    }),
     ("frozen folders", &[], freeze::check_unchanged),
     ("clippy", &[], clippy),
-    ("protobuf code", &[], protobuf::check),
-    ("provider documentation", docs::TOOLS, docs::check),
+    ("protobuf code", &[], |sh| protobuf::run(sh, true)),
+    ("module pages", MODULE_TOOLS, |sh| module_pages(sh, true)),
+    ("provider documentation", docs::TOOLS, |sh| {
+        docs::run(sh, true)
+    }),
 ];
 
 /// Runs the linters whose names contain `pattern`.
