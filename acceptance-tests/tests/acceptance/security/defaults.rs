@@ -136,22 +136,26 @@ async fn a_production_leaks_no_key_while_its_nodes_boot(kind: Kind) {
             .with_cluster(|cluster| cluster.control_plane = 3)
     };
     let workspace = world.workspace(kind, &with(""));
-    let mut views = Vec::new();
-    for call in [world.cloud().creation(), Matcher::talos("Bootstrap")] {
-        world.kill_provider_at(&workspace, call).await;
-        views.push(view(&world).await);
+    // After a kill at a creation, the next apply finds a node that waits for its config, which only
+    // the cloud has. Nodes on DigitalOcean never wait.
+    let creation = || world.cloud().creation();
+    if is_private {
+        world.kill_provider_at(&workspace, creation()).await;
     }
+    world
+        .kill_provider_at(&workspace, Matcher::talos("Bootstrap"))
+        .await;
+    let mut views = vec![view(&world).await];
     workspace.apply().await.unwrap().succeeds();
 
-    // The next apply finds a node that waits for its config, which only the cloud has.
     write(
         &workspace,
         &with("node_generations = { control-plane-1 = 1 }"),
     );
-    world
-        .kill_provider_at(&workspace, world.cloud().creation())
-        .await;
-    views.push(view(&world).await);
+    if is_private {
+        world.kill_provider_at(&workspace, creation()).await;
+        views.push(view(&world).await);
+    }
     workspace.apply().await.unwrap().succeeds();
     workspace.plan().await.unwrap().is_empty_plan();
     assertions::one_etcd_cluster(&world).await;
