@@ -298,12 +298,16 @@ fn is_pinned(object: &Value) -> bool {
     object["metadata"]["annotations"]["kustomize.toolkit.fluxcd.io/reconcile"] == "disabled"
 }
 
-/// A JSON merge patch, in which a removed key stays as null.
+/// A JSON merge patch. As in the API server, a null removes its key.
 fn merge(object: &mut Value, patch: &Value) {
     match patch.as_object() {
-        Some(entries) if object.is_object() => entries
-            .iter()
-            .for_each(|(key, value)| merge(&mut object[key], value)),
+        Some(entries) if object.is_object() => {
+            for (key, value) in entries {
+                merge(&mut object[key], value);
+            }
+            let fields = object.as_object_mut().unwrap();
+            fields.retain(|_, value| !value.is_null());
+        }
         _ => *object = patch.clone(),
     }
 }
