@@ -1,14 +1,12 @@
-//! The secrets of a cluster in Secrets Manager.
+//! The entries of Secrets Manager that belong to a cluster: its own, and those of its nodes.
 
 use aws_sdk_secretsmanager::types::Tag;
-use clouds::{AnchorResource, ClusterSecretsApi, Result, Scope};
-use clouds_macros::async_trait;
+use clouds::{AnchorResource, Result, Scope};
 use zeroize::Zeroizing;
 
 use crate::call::{Api, Call, random_token};
 use crate::client::Aws;
-use crate::cluster::user_data;
-use crate::tags::{self, Tags};
+use crate::tags::Tags;
 
 const MISSING: &str = "ResourceNotFoundException";
 /// What the API answers for a secret that is scheduled for deletion.
@@ -23,10 +21,6 @@ pub(crate) fn name(scope: &Scope, cluster: &str, anchor_id: &str) -> String {
         "inferadb-clusters/{}/{}/{cluster}/{anchor_id}",
         scope.environment, scope.region
     )
-}
-
-fn name_of(cluster: &AnchorResource) -> String {
-    name(&cluster.scope, &cluster.name, &cluster.id)
 }
 
 pub(crate) fn are_stored(cluster: &AnchorResource) -> bool {
@@ -107,32 +101,5 @@ pub(crate) async fn delete(aws: &Aws, name: &str) -> Result<()> {
     match deleted {
         Err(failure) if !failure.is(&[MISSING]) => Err(failure.into()),
         _ => Ok(()),
-    }
-}
-
-#[async_trait]
-impl ClusterSecretsApi for Aws {
-    async fn read_cluster_secrets(
-        &self,
-        cluster: &AnchorResource,
-    ) -> Result<Option<Zeroizing<Vec<u8>>>> {
-        let file = read(self, &name_of(cluster)).await?;
-        Ok(file.map(|file| Zeroizing::new(file.as_bytes().to_vec())))
-    }
-
-    async fn write_cluster_secrets(&self, cluster: &AnchorResource, file: &str) -> Result<()> {
-        let (name, user_tags) = (&name_of(cluster), tags::user_tags(&cluster.tags));
-        let tags = tags::of_cluster(&cluster.scope, &cluster.name, name, &user_tags);
-        write(self, name, tags, file).await
-    }
-
-    async fn delete_cluster_secrets(&self, cluster: &AnchorResource) -> Result<()> {
-        user_data::delete_copies(self, cluster, |_| false).await?;
-        delete(self, &name_of(cluster)).await
-    }
-
-    /// IAM cannot list who has a permission.
-    async fn viewers_of_user_data(&self) -> Result<Option<Vec<String>>> {
-        Ok(None)
     }
 }

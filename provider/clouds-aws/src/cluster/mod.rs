@@ -18,6 +18,7 @@ mod nodes_to_api;
 mod proxy;
 pub(crate) mod quota;
 mod run;
+mod secrets;
 mod service_rules;
 mod state;
 pub(crate) mod user_data;
