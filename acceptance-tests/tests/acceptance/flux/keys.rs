@@ -6,7 +6,7 @@ use terraform_driver::Kind;
 
 use super::live::config_map;
 use super::revisions::Fleet;
-use crate::harness::leaks::{PRIVATE_KEY, assert_files_are_free_of};
+use crate::harness::leaks::assert_files_are_free_of;
 
 const STORES: &str = r#"resource "inferadb_fdb_backup" "demo" {
   for_each  = toset(["own", "other"])
@@ -64,7 +64,9 @@ async fn no_apply_replaces_a_generated_key_or_a_role(kind: Kind) {
     let master = secret(&fleet, "env", "MASTER").await;
     let access = secret(&fleet, "bucket", "secret").await;
     assert_eq!(master.len(), 44);
-    assert_files_are_free_of(&fleet.workspace, &[&master, &access, PRIVATE_KEY]);
+    let signing = secret(&fleet, "env", "SIGNING").await;
+    let signing = signing.lines().nth(1).unwrap();
+    assert_files_are_free_of(&fleet.workspace, &[&master, &access, signing]);
     assert_eq!(fleet.value("default", "role").await, "standby");
 
     the_role_belongs_to_the_failover(&fleet).await;
@@ -94,7 +96,7 @@ async fn the_role_belongs_to_the_failover(fleet: &Fleet) {
 
     fleet.merge(
         "clusters/a/role.yaml",
-        &config_map("default", "${ROLE}", "a"),
+        &config_map("default", "'${ROLE}'", "a"),
     );
     fleet
         .plan()

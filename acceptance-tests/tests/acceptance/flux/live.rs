@@ -235,7 +235,14 @@ pub(crate) fn manifests() -> String {
         "--export",
         "--components-extra=image-reflector-controller",
     ]);
-    let file = flux.output().unwrap().stdout;
+    let file = String::from_utf8(flux.output().unwrap().stdout).unwrap();
+    // Without GitHub, that program is older than the controllers, and its schema lacks their fields.
+    let schema = schemas().join("crd-manifests/kustomize.toolkit.fluxcd.io/kustomizations.yaml");
+    let schema = fs::read_to_string(schema).unwrap();
+    let is_schema = |text: &str| text.contains("\n  name: kustomizations.kustomize.toolkit.");
+    let documents = file.split("\n---\n");
+    let documents = documents.map(|text| if is_schema(text) { &schema } else { text });
+    let file = documents.collect::<Vec<_>>().join("\n---\n").into_bytes();
     let sha256 = hex::encode(Sha256::digest(&file));
     let address = test_server::serve(move |_| Response::new(200, file.clone()));
     format!("manifests_url = \"http://{address}/install.yaml\"\nmanifests_sha256 = \"{sha256}\"")

@@ -132,7 +132,7 @@ func (c *cluster) provision(claim object) error {
 		driver, err = object{"local": object{"path": volumePath(claim)}}, os.MkdirAll(volumePath(claim), 0o755)
 	case c.cloud() == "docker":
 		topology, err = hostnameLabel, c.needOperator("local-path-provisioner")
-	case c.cloud() == "aws":
+	case provisioner == "ebs.csi.aws.com":
 		err = c.needOperator("aws-ebs-csi-driver")
 	default:
 		err = errors.Join(c.need("CSIDriver.storage.k8s.io", "", provisioner), c.need("Deployment.apps", "kube-system", "csi-controller", "Available"))
