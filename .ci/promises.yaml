@@ -18,6 +18,9 @@ One apply deploys the platform and an app, and no revision deletes an unnamed vo
   - one_apply_deploys_the_platform_and_an_app
   - a_folder_reaches_the_cluster_with_its_apply_and_loses_no_data
 
+No apply replaces a generated key, or undoes a failover:
+  - no_apply_replaces_a_generated_key_or_a_role
+
 The next apply resumes a killed one, without creating anything twice:
   - resumes_a_cluster_that_was_killed_halfway
   - resumes_an_update_on_docker_after_the_provider_was_killed
