@@ -2,6 +2,7 @@
 # Fails if Rust files import each other in a circle, and names them. A module and those below it may use each other.
 set -euo pipefail
 
+# shellcheck disable=SC2016 # the variables are those of Perl
 git ls-files -z '*/src/*.rs' ':!*/generated/*' ':!*tests/*' ':!*tests.rs' | xargs -0 perl -0777 -ne '
   sub module { $_[0] =~ s{(/(mod|lib|main))?\.rs$}{}r }
   my ($own, $root) = (module($ARGV), $ARGV =~ m{^(.*?/src)/});

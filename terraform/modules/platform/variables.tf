@@ -25,6 +25,7 @@ variable "components" {
   }
 }
 
+# tflint-ignore: terraform_unused_declarations # only its validation reads it
 variable "accepted_bugs" {
   description = "The known bugs of InferaDB's images that you accept. On a cloud, InferaDB needs all of them."
   type        = set(string)

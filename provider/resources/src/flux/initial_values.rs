@@ -12,14 +12,15 @@ use super::cluster::Cluster;
 use super::model::FluxModel;
 use super::object::{CONFIG_MAP, FLUX_NAMESPACE, Id};
 use super::sync::{self, STATE};
-use crate::values::string_map;
+use crate::values::{string_map, unknown_at_apply};
 
 /// The initial values that the cluster lacks.
 pub(super) struct Missing(BTreeMap<String, String>);
 
 impl Missing {
     pub(super) async fn observe(cluster: &Cluster, model: &FluxModel) -> Result<Self, Diagnostic> {
-        let mut values = string_map(&model.initial_values).unwrap_or_default();
+        let values = string_map(&model.initial_values);
+        let mut values = values.ok_or_else(|| unknown_at_apply("initial_values"))?;
         if !values.is_empty() {
             let live = cluster.config_map(STATE).await?.unwrap_or_default();
             values.retain(|key, _| !live.data.contains_key(key));

@@ -62,12 +62,13 @@ impl Resource for FluxResource {
     type Private = Private;
     type PlannedPrivate = Option<Revision>;
 
-    /// Version 1 only adds optional attributes, which are null in older states.
+    /// Version 1 only adds optional attributes, which are null in older states, and a block.
     fn upgrade(
         &self,
         version: i64,
-        state: serde_json::Map<String, serde_json::Value>,
+        mut state: serde_json::Map<String, serde_json::Value>,
     ) -> Result<Option<serde_json::Map<String, serde_json::Value>>, Diagnostics> {
+        state.insert("bucket_key".to_owned(), serde_json::json!([]));
         Ok((version == 0).then_some(state))
     }
 

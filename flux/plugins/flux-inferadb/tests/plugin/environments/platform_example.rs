@@ -56,7 +56,7 @@ spec:
 
 /// Returns the keys of `cluster-settings` in one of the module's maps.
 fn keys_of_module(local: &str) -> Vec<String> {
-    let path = repository().join("terraform/modules/platform/values.tf");
+    let path = repository().join("terraform/modules/platform/main.tf");
     let values = fs::read_to_string(path).unwrap();
     let (_, rest) = values.split_once(&format!("  {local} = ")).unwrap();
     let (block, _) = rest.split_once("\n  }").unwrap();
