@@ -244,6 +244,9 @@ fn a_removed_region_keeps_its_files_until_it_is_destroyed() {
         .exits(2)
         .says("flux inferadb destroy production sfo1");
     workspace.edit_account(|account| account.resources.clear());
+    for region in ["nyc1", "sfo1"] {
+        workspace.write(&format!("home/{region}.no-pods"), "");
+    }
     production
         .run("plan production --out home/plan.json")
         .exits(0);

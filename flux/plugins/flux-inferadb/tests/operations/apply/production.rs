@@ -182,7 +182,7 @@ impl Production {
 /// An API with one node, the database's health, the settings in `REGION.settings`, a Deployment with the
 /// image in `REGION.image`, FoundationDB in the version of `REGION.fdb`, a client with `REGION.libraries`,
 /// and a place for the baseline and the store's key. `REGION.database` replaces the FoundationDBCluster,
-/// `REGION.sample` adds metrics, and `REGION.hold` is the database's hold.
+/// `REGION.sample` adds metrics, `REGION.hold` is the database's hold, and `REGION.no-pods` stops it.
 /// `REGION.readyz` has the checks that fail, and files such as `REGION.nodes` replace those lists.
 struct Api {
     /// The path of the region's files, without an extension.
@@ -276,6 +276,7 @@ impl FakeApi for Api {
                 ("inferadb-fdb", json!({ "runningVersion": version }))
             }
             "pods" if selector.is_some_and(|it| it.contains("fdb-cluster-name")) => return None,
+            "pods" if self.file("no-pods").exists() => return None,
             "pods" => {
                 let libraries = fs::read_to_string(self.file("libraries")).unwrap_or_default();
                 let copy = |version| json!({ "name": format!("fdb-library-{version}") });
