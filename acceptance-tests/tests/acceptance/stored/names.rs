@@ -119,6 +119,12 @@ fn names(records: &Records) -> BTreeSet<String> {
     }
     // Google Cloud adds a random fingerprint to each list of tags.
     lines.retain(|line| !line.contains(" fingerprint = "));
+    // Only the first line marks a temporary config. Its keys are random.
+    for line in &mut lines {
+        if let Some(end) = line.find("\nversion: v1alpha1") {
+            line.truncate(end);
+        }
+    }
     let varying =
         Regex::new("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|[0-9a-f]{6,}|[0-9]+").unwrap();
     let without_varying = |line: &String| varying.replace_all(line, "#").into_owned();
