@@ -81,6 +81,11 @@ fn find(
 ) -> Result<(String, LaunchTemplate), AwsError> {
     let id = request.parameters.get("LaunchTemplateId");
     let name = request.parameters.get("LaunchTemplateName");
+    let Some(wanted) = id.or(name) else {
+        let message =
+            "The request must contain the parameter launchTemplateName or launchTemplateId";
+        return Err(AwsError::new("MissingParameter", message));
+    };
     let found = state.launch_templates.iter().find(|(own_id, template)| {
         let is_named = id == Some(own_id.as_str()) || name == Some(template.name.as_str());
         is_named
@@ -98,10 +103,7 @@ fn find(
             };
             AwsError::new(
                 code,
-                format!(
-                    "The specified launch template, {}, does not exist.",
-                    id.or(name).unwrap_or_default()
-                ),
+                format!("The specified launch template, {wanted}, does not exist."),
             )
         })
 }

@@ -260,6 +260,18 @@ cases! { answers {
         quotas_fit_the_model;
 }}
 
+cases! { like_moto {
+    prompt:
+        reads_have_the_form_of_motos_answers;
+}}
+
+cases! { policies {
+    prompt:
+        every_action_exists
+        every_dependent_action_is_allowed
+        every_condition_key_exists;
+}}
+
 #[test]
 fn every_python_case_has_a_test() {
     let modules = [
@@ -274,6 +286,8 @@ fn every_python_case_has_a_test() {
         ("dns", dns::NAMES),
         ("buckets", buckets::NAMES),
         ("answers", answers::NAMES),
+        ("like_moto", like_moto::NAMES),
+        ("policies", policies::NAMES),
     ];
     for (module, names) in modules {
         let text =
