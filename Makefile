@@ -60,7 +60,7 @@ test-guide: linux xtask ## Follow the first guide on real Talos nodes in Docker;
 	@$(XTASK) tools flux helm jq kubectl kustomize terraform
 	@acceptance-tests/tests/live/guide/run.sh
 
-test-cloud: ## Test a region's life cycle in a real account, which costs money (CLOUD=aws, gcp or digitalocean)
+test-cloud: ## Read a real account and plan in it; with ACCOUNT=ID, test a region's life cycle, which costs money (CLOUD=aws, gcp or digitalocean)
 	@$(BUILD_FOR_CLOUD) --bin test-cloud
 	@$(TOOLS) $(BUILT)/test-cloud --cloud $(CLOUD) --account '$(ACCOUNT)' --admin-cidr '$(ADMIN_CIDR)' --folder .test-cloud/$(CLOUD)
 

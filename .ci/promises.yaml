@@ -11,6 +11,10 @@ One apply creates a healthy cluster on each cloud:
   - creates_scales_and_destroys_on_docker
   - the_plan_reads_each_answer_about_public_buckets
 
+The first contact with an account only reads:
+  - only_reads_until_the_costs_are_accepted
+  - aws::policies::follows_the_rules_of_aws
+
 No viewer of a cloud reads a cluster's keys:
   - a_production_leaks_no_key_while_its_nodes_boot::gcp
 

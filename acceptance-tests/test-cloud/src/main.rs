@@ -1,8 +1,10 @@
 //! `make test-cloud`: runs the life cycle of a region in a real account, with the credentials of
-//! the shell.
+//! the shell. Until the user accepts the costs, it only [reads](read_only).
 
 mod output;
 mod probes;
+mod read_only;
+mod redaction;
 mod traffic;
 
 use std::error::Error;
@@ -30,6 +32,7 @@ type Result<T = ()> = std::result::Result<T, Box<dyn Error>>;
 
 /// Exists from before the first apply until everything is deleted.
 const VARIABLES: &str = "terraform.tfvars.json";
+const OUTPUT: &str = "output.log";
 
 /// Title, variable and new value.
 const CHANGES: [(&str, &str, &str); 5] = [
@@ -40,7 +43,8 @@ const CHANGES: [(&str, &str, &str); 5] = [
     ("Replace the worker", "worker_type", "medium"),
 ];
 
-/// Create, change, import and destroy a region in a real cloud account. This costs money
+/// Read a real cloud account, and plan a region in it. With --account, also create, change, import
+/// and destroy the region, which costs money
 #[derive(Parser)]
 #[command(name = "test-cloud")]
 struct Options {
@@ -55,12 +59,41 @@ struct Options {
     /// CIDR block that may reach the cluster's APIs. It must have this computer's public address
     #[arg(long, default_value = "")]
     admin_cidr: String,
-    /// Folder for the state
+    /// Folder for the state and the record
     #[arg(long)]
     folder: PathBuf,
     /// How long to wait for an answer through the ingress
     #[arg(long, default_value_t = 600)]
     ingress_seconds: u64,
+}
+
+impl Options {
+    fn costs(&self, account: &str) -> String {
+        format!(
+            "The whole test costs money. It runs up to 5 instances and 2 load balancers in \
+             `{account}` on {}, possibly for hours.",
+            self.cloud
+        )
+    }
+
+    fn next_step(&self, account: &str) -> String {
+        format!(
+            "To accept the costs, run `make test-cloud CLOUD={} ADMIN_CIDR=ADDRESS/32 \
+             ACCOUNT={account}`, with this computer's public address.",
+            self.cloud
+        )
+    }
+
+    /// Returns the variables of the first apply, for a new environment.
+    fn variables(&self, account: &str, control_plane_size: u32) -> Json {
+        json!({
+            "environment": format!("test-{:06x}", RandomState::new().hash_one(0) >> 40),
+            "control_plane": control_plane_size.to_string(),
+            "cloud": self.cloud, "account": account, "cidr_block": self.cidr_block, "admin_cidr": self.admin_cidr,
+            "talos": PREVIOUS_TALOS, "kubernetes": PREVIOUS_KUBERNETES, "workers": "1", "worker_type": "small",
+            "manifest": "pods.yaml",
+        })
+    }
 }
 
 #[tokio::main]
@@ -74,35 +107,22 @@ async fn main() -> ExitCode {
     }
 }
 
-async fn run(
-    Options {
-        cloud,
-        account,
-        cidr_block,
-        admin_cidr,
-        folder,
-        ingress_seconds,
-    }: Options,
-) -> Result {
+async fn run(options: Options) -> Result {
+    let Options { cloud, folder, .. } = &options;
     let region = CloudRegion::named(cloud.parse()?, "nyc1")?;
+    let folder = std::path::absolute(folder)?;
+    fs::create_dir_all(&folder)?;
+    if options.account.is_empty() {
+        return read_only::run(&options, region, &folder).await;
+    }
     let id = ask_provider(provider()?, region.clone(), DescribeAccount::default())
         .await?
         .id;
-    writeln!(
-        std::io::stdout(),
-        "This test costs money. It runs up to 5 instances and 2 load balancers in `{id}` on \
-         {cloud}, possibly for hours."
-    )?;
-    if id != account || admin_cidr.is_empty() {
-        return Err(format!(
-            "nothing was created. To accept the costs, run `make test-cloud CLOUD={cloud} \
-             ADMIN_CIDR=ADDRESS/32 ACCOUNT={id}`, with this computer's public address."
-        )
-        .into());
+    writeln!(std::io::stdout(), "{}", options.costs(&id))?;
+    if id != options.account || options.admin_cidr.is_empty() {
+        return Err(format!("nothing was created. {}", options.next_step(&id)).into());
     }
 
-    let folder = std::path::absolute(folder)?;
-    fs::create_dir_all(&folder)?;
     let lock = fs::File::create(folder.join("lock"))?;
     lock.try_lock().map_err(|_| {
         format!(
@@ -110,28 +130,13 @@ async fn run(
             folder.display()
         )
     })?;
-    fs::write(folder.join("main.tf"), include_str!("main.tf"))?;
-    fs::write(folder.join("pods.yaml"), include_str!("pods.yaml"))?;
-    let test = Test {
-        ingress_timeout: Duration::from_secs(ingress_seconds),
-        tool: Tool::any().await?,
-        cli_config: cli_config::linked_dev_overrides(&folder)?,
-        output: Output::new(&folder.join("output.log"))?,
-        folder,
-        region,
-    };
+    let test = Test::new(&options, region, folder).await?;
     if test.folder.join(VARIABLES).exists() {
         test.output
             .line("An earlier run did not clean up. This run only does that.");
         return test.clean_up().await;
     }
-    let variables = json!({
-        "environment": format!("test-{:06x}", RandomState::new().hash_one(0) >> 40),
-        "control_plane": test.control_plane_size().await?.to_string(),
-        "cloud": cloud, "account": account, "cidr_block": cidr_block, "admin_cidr": admin_cidr,
-        "talos": PREVIOUS_TALOS, "kubernetes": PREVIOUS_KUBERNETES, "workers": "1", "worker_type": "small",
-        "manifest": "pods.yaml",
-    });
+    let variables = options.variables(&id, test.control_plane_size().await?);
     let environment = variables["environment"]
         .as_str()
         .unwrap_or_default()
@@ -172,6 +177,20 @@ struct Test {
 }
 
 impl Test {
+    /// Writes the root module into `folder`.
+    async fn new(options: &Options, region: CloudRegion, folder: PathBuf) -> Result<Self> {
+        fs::write(folder.join("main.tf"), include_str!("main.tf"))?;
+        fs::write(folder.join("pods.yaml"), include_str!("pods.yaml"))?;
+        Ok(Self {
+            ingress_timeout: Duration::from_secs(options.ingress_seconds),
+            tool: Tool::any().await?,
+            cli_config: cli_config::linked_dev_overrides(&folder)?,
+            output: Output::new(&folder.join(OUTPUT))?,
+            folder,
+            region,
+        })
+    }
+
     async fn ask<R: Request<Target = CloudRegion>>(&self, request: R) -> Result<R::Answer> {
         Ok(ask_provider(provider()?, self.region.clone(), request).await?)
     }

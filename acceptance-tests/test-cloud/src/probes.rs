@@ -8,6 +8,9 @@ use provider_requests::home::{
 
 use crate::{Result, Test};
 
+pub(crate) const REPORTS_LIMITS: &str =
+    "The account reports its limits for instances and load balancers";
+
 /// The resources without instances, and what creating each of them shows.
 const RESOURCES: [(&str, &str); 2] = [
     (
@@ -29,10 +32,7 @@ impl Test {
     /// Reports each assumption, and returns how many are wrong.
     pub(crate) async fn probe(&self, environment: &str) -> usize {
         self.output.line("\n── Probe the cloud");
-        let mut results = vec![(
-            "The account reports its limits for instances and load balancers",
-            self.reports_limits().await,
-        )];
+        let mut results = vec![(REPORTS_LIMITS, self.reports_limits().await)];
         if self.region.provider_type == ProviderType::DigitalOcean {
             let name = name(environment);
             results.extend([
@@ -51,8 +51,13 @@ impl Test {
             let target = format!("-target={address}");
             results.push((assumption, self.converge(&[&target]).await));
         }
+        self.report(&results)
+    }
+
+    /// Prints the result for each assumption, and returns how many are wrong.
+    pub(crate) fn report(&self, results: &[(&str, Result)]) -> usize {
         self.output.line("\n── Results of the probes");
-        for (assumption, result) in &results {
+        for (assumption, result) in results {
             self.output.line(&match result {
                 Ok(()) => format!("ok: {assumption}"),
                 Err(error) => format!("FAILED: {assumption}: {error}"),
@@ -81,7 +86,7 @@ impl Test {
         Ok(())
     }
 
-    async fn reports_limits(&self) -> Result {
+    pub(crate) async fn reports_limits(&self) -> Result {
         let nodes = vec![Nodes {
             machine_type: "small".to_owned(),
             count: 1,

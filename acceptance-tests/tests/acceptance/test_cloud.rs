@@ -8,6 +8,8 @@ use rustix::process::{Pid, Signal, kill_process_group};
 use sandbox::ledger::{Fault, Injection, Matcher};
 use terraform_driver::{Kind, Outcome, Run, Workspace};
 
+use crate::harness::cloud::Cloud;
+use crate::harness::policies::{BACKUPS, INTEGRATION, NETWORKS, SECRETS, policy_for_plans};
 use crate::harness::world::World;
 
 const LIMIT: Duration = Duration::from_mins(20);
@@ -70,6 +72,67 @@ async fn ask(world: &World, kind: Kind) -> (Workspace, String) {
             .unwrap()
             .to_owned(),
     )
+}
+
+fn read_record(workspace: &Workspace) -> String {
+    std::fs::read_to_string(workspace.path().join("state/record.txt")).unwrap()
+}
+
+#[acceptance(every_cloud)]
+async fn only_reads_until_the_costs_are_accepted(kind: Kind) {
+    let world = World::start().await;
+    let (mut workspace, account) = ask(&world, kind).await;
+    workspace.unset("INFERADB_ENCRYPTION_KEY");
+    if world.cloud() == Cloud::Aws {
+        let policy = policy_for_plans(&[NETWORKS, INTEGRATION, BACKUPS, SECRETS]);
+        world.aws().set_policy(Some(policy));
+    }
+    let next_step = format!("ACCOUNT={account}");
+    finish(start(&world, &workspace, ""), 0, &next_step).await;
+    world.assert_unchanged_since(0);
+
+    let record = read_record(&workspace);
+    let call = match world.cloud() {
+        Cloud::Aws => "ec2:DescribeVpcs",
+        Cloud::Gcp => "calling Google Cloud",
+        Cloud::DigitalOcean | Cloud::Docker => "status=200",
+    };
+    for text in ["Plan: 3 to add", "ok: Terraform plans", call] {
+        assert!(record.contains(text), "no `{text}` in {record}");
+    }
+    let folder = workspace.path().display().to_string();
+    for text in [&account, &folder, "127.0.0.1"] {
+        assert!(!record.contains(text), "`{text}` in {record}");
+    }
+}
+
+#[acceptance(digitalocean)]
+async fn records_a_refusal_without_what_identifies_the_user(kind: Kind) {
+    let world = World::start().await;
+    let (mut workspace, account) = ask(&world, kind).await;
+    workspace.set("OTHER_TOKEN", "correct-horse");
+    let private = [
+        account.as_str(),
+        "ada@example.com",
+        "198.51.100.7",
+        "2001:db8::7",
+        "arn:aws:iam::123456789012:user/ada",
+        "correct-horse",
+    ];
+    let refusal = Injection::Fault(Fault::Refuse {
+        code: "forbidden".to_owned(),
+        message: format!("not for {}", private.join(" or ")),
+    });
+    let limits = Matcher::action("GET /v2/sizes");
+    world.ledger().inject(limits, refusal, None);
+    finish(start(&world, &workspace, ""), 1, "record.txt").await;
+
+    let record = read_record(&workspace);
+    assert!(record.contains("FAILED: "), "{record}");
+    assert!(record.contains("not for [redacted] or"), "{record}");
+    for text in private {
+        assert!(!record.contains(text), "`{text}` in {record}");
+    }
 }
 
 #[acceptance(every_cloud, slow, needs = "root")]

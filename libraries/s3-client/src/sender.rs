@@ -138,12 +138,12 @@ impl Sender {
     async fn attempt(&self, request: &BuildRequest<'_>) -> Result<Response<Bytes>, FailedAttempt> {
         self.wait_for_turn().await;
         let request = request().map_err(FailedAttempt::InvalidRequest)?;
-        tracing::debug!(method = %request.method(), uri = %request.uri(), "sending a request");
+        let (method, uri) = (request.method().clone(), request.uri().clone());
         let _slot = self.slots.acquire().await;
-        let response = self
-            .send_once(request)
-            .await
-            .map_err(FailedAttempt::NoResponse)?;
+        let response = self.send_once(request).await;
+        let status = response.as_ref().ok().map(|it| it.status().as_u16());
+        tracing::debug!(%method, %uri, status, "sent a request");
+        let response = response.map_err(FailedAttempt::NoResponse)?;
         match response.status().as_u16() {
             429 => Err(FailedAttempt::Throttled(response.into())),
             500..600 => Err(FailedAttempt::ServerError(response.into())),

@@ -105,6 +105,7 @@ impl<'a> Call<'a> {
         let mut pause_after = Box::new(self.pauses());
         loop {
             let permit = self.aws.concurrency_limits().of(self.api).acquire().await;
+            tracing::debug!(operation = self.operation, object = %self.object, "calling AWS");
             let failure = {
                 let answer = Box::pin(send()).await;
                 drop(permit);
@@ -117,8 +118,10 @@ impl<'a> Call<'a> {
                     Err(error) => self.failure(&error),
                 }
             };
-            let pause = pause_after(&failure).ok_or(failure)?;
-            sleep(pause).await;
+            let pause = pause_after(&failure);
+            tracing::debug!(operation = self.operation, code = %failure.code, reason = %failure.message,
+                retry_after = ?pause, "a call has failed");
+            sleep(pause.ok_or(failure)?).await;
         }
     }
 
@@ -150,10 +153,7 @@ impl<'a> Call<'a> {
                 Class::Throttled => throttled,
                 _ => usual,
             }?;
-            let pause = pause.max(failure.headers.retry_after.unwrap_or_default());
-            tracing::debug!(operation = self.operation, object = %self.object, code = %failure.code,
-                message = %failure.message, attempts, ?pause, "retrying an AWS call");
-            Some(pause)
+            Some(pause.max(failure.headers.retry_after.unwrap_or_default()))
         }
     }
 

@@ -264,6 +264,7 @@ where
     let mut attempts = 0;
     let is_temporary = move |failure: &Failure| {
         attempts += 1;
+        tracing::debug!(operation, ?failure, "a call has failed");
         match failure {
             _ if failure.lacks_capacity() => false,
             _ if failure.is_busy() => Instant::now() < deadline,
@@ -280,7 +281,6 @@ where
     boxed
         .retry(backoff(Duration::from_millis(200)))
         .when(is_temporary)
-        .notify(|failure, _| tracing::debug!(operation, ?failure, "retrying"))
         .await
         .map_err(|failure| failure.into_error(operation, name))
 }

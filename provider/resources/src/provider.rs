@@ -173,8 +173,12 @@ impl tf_provider::Provider for Inferadb {
     const USAGE: Option<&'static str> =
         Some("To get credentials for a cluster, run the program with `--help`.");
     // These are prefixes: `clouds` includes the crate of each cloud.
-    const LOG_TARGETS: &'static [&'static str] =
-        &["terraform_provider_inferadb", "clouds", "talos"];
+    const LOG_TARGETS: &'static [&'static str] = &[
+        "terraform_provider_inferadb",
+        "clouds",
+        "s3_client",
+        "talos",
+    ];
     // It logs an error for each request to an API server that is still starting.
     const MUTED_LOG_TARGETS: &'static [&'static str] = &["kube_client"];
     type Config = ProviderModel;
