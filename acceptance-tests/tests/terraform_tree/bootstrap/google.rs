@@ -16,6 +16,7 @@ use super::hosting::TAG;
 use super::laptop::Laptop;
 use super::live_cluster::LiveCluster;
 use super::resolver::Resolver;
+use super::runbooks::assert_can_judge_a_lost_zone;
 use super::running::start_services;
 
 const GUIDE: &str = "deploy/inferadb-on-gcp.md";
@@ -130,6 +131,11 @@ async fn the_trial_of_the_guide_needs_no_aws() {
         .run("flux inferadb plan trial --exit-code")
         .await
         .succeeds();
+
+    let gcp = laptop.sandbox.gcp();
+    gcp.configure(|it| it.unavailable_zone = Some("us-east4-c".to_owned()));
+    assert_can_judge_a_lost_zone(&laptop, ("trial", "nyc1"), &smoke).await;
+    gcp.configure(|it| it.unavailable_zone = None);
 
     // The audience that Flux gives the pods is that of the cluster's provider.
     let read =

@@ -14,6 +14,7 @@ use super::guide::commands;
 use super::hosting::{READ_TOKEN, TAG};
 use super::laptop::Laptop;
 use super::live_cluster::LiveCluster;
+use super::runbooks::assert_can_judge_a_lost_zone;
 use super::running::{Running, start_services};
 use crate::tree::read;
 
@@ -205,6 +206,11 @@ async fn follow_the_guide(kind: Kind) {
     );
     save(laptop, "afterwards", &afterwards);
     assert_no_secret_leaks(laptop, &format!("{transcript}{afterwards}")).await;
+
+    let aws = laptop.sandbox.aws();
+    aws.set_unavailable_zone(Some("eu-central-1c"));
+    assert_can_judge_a_lost_zone(laptop, ("qa", "fra1"), smoke).await;
+    aws.set_unavailable_zone(None);
 
     // A colleague's clone, without the token. The smoke test now uses the name of the load
     // balancer.

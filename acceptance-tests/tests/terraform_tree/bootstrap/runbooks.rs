@@ -77,6 +77,27 @@ pub(super) async fn assert_can_investigate(laptop: &Laptop, smoke: &str) {
     laptop.run("tar -tzf support-qa-*").await.succeeds();
 }
 
+/// Takes the first step of the runbook for a lost zone, in a trial whose cloud cannot list the
+/// instances. `smoke` has the options of that command.
+pub(super) async fn assert_can_judge_a_lost_zone(
+    laptop: &Laptop,
+    (environment, region): (&str, &str),
+    smoke: &str,
+) {
+    let commands = guide::section("runbooks/partial-region-degradation.md", "Procedure");
+    let [serves, status] = [0, 1].map(|index| {
+        commands[index]
+            .replace("production", environment)
+            .replace("nyc1", region)
+    });
+    laptop.run(&format!("{serves} {smoke}")).await.succeeds();
+    let output = laptop.run(&status).await.output;
+    // Kubernetes counts the nodes, and only the check of etcd needs the cloud's list.
+    for expected in ["2/2", "its members were not checked"] {
+        assert!(output.contains(expected), "{output}");
+    }
+}
+
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs terraform, helm, kustomize, aws, gpg, unzip"]
 async fn each_command_reaches_the_cloud_from_a_new_clone() {
