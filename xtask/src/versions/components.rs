@@ -52,7 +52,7 @@ macro_rules! cluster_setting {
     ($attribute:literal, $talconfig:literal $(, $other:expr)?) => {
         &[
             Text("README.md", concat!(r"^ *", $attribute, r#" += "{version}""#)),
-            Text("README.md", concat!("^", $attribute, ": {version}")),
+            Text("docs/deploy/your-app.md", concat!("^", $attribute, ": {version}")),
             Text("examples/**/*.tf", concat!(r"^ *", $attribute, r#" += "{version}""#)),
             Text("environments/*.yaml", concat!("^", $attribute, ": {version}")),
             Key("flux/plugins/environment/profiles/*.yaml", concat!("settings/", $attribute)),

@@ -32,7 +32,7 @@ for bucket in boto3.resource('s3').buckets.all():
     for object in bucket.objects.all():
         print(object.get()['Body'].read())";
 
-/// Returns the README's cluster, with these attributes in place of its allow lists.
+/// Returns a first cluster, with these attributes in place of its allow lists.
 fn first_cluster(world: &World, attributes: &str) -> Configuration {
     let configuration = world.two_nodes(&format!("ingress = true\n{attributes}"));
     configuration.with_cluster(|cluster| cluster.has_defaults = true)

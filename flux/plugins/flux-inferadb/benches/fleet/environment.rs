@@ -1,4 +1,4 @@
-//! Measures `validate`, `diff` and `plan --offline` on the README's production.
+//! Measures `validate`, `diff` and `plan --offline` on the first guide's production.
 
 use std::fs;
 use std::path::PathBuf;

@@ -1,4 +1,4 @@
-//! Follows `docs/operate/own-apps.md`, and the README's path for an app.
+//! Follows `docs/operate/own-apps.md`, and the production of `docs/deploy/your-app.md`.
 
 use serde_json::{Value, json};
 use test_support::repository;
@@ -347,10 +347,9 @@ fn a_patch_that_nothing_would_apply_is_an_error() {
 }
 
 #[test]
-fn the_readme_shows_the_file_that_its_commands_write() {
-    let readme = std::fs::read_to_string(repository().join("README.md")).unwrap();
-    let readme = readme.replace("\\\n", "");
-    let (_, section) = readme.split_once("\n## My app in production").unwrap();
+fn the_guide_shows_the_file_that_its_commands_write() {
+    let guide = std::fs::read_to_string(repository().join("docs/deploy/your-app.md")).unwrap();
+    let (_, section) = guide.split_once("\n## Go to production").unwrap();
     let (_, block) = section.split_once("```yaml\n").unwrap();
     let mut shown: Value = serde_saphyr::from_str(block.split("```").next().unwrap()).unwrap();
     let user = User::new();

@@ -1,4 +1,4 @@
-//! Apps as people write them, on the README's production.
+//! Apps as people write them, on the first guide's production.
 
 mod alerts;
 mod findings;
@@ -12,7 +12,7 @@ use super::user::User;
 const SHOP: &str =
     "create app shop --image ghcr.io/acme/shop:1.0.0 --port 8000 --user 1000 --host example.com";
 
-/// Returns the README's production, with an app that has these further options.
+/// Returns the first guide's production, with an app that has these further options.
 fn shop(options: &str) -> User {
     let user = User::new();
     user.init_for_apps(
