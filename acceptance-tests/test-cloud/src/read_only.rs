@@ -4,7 +4,7 @@
 use std::fs;
 use std::path::Path;
 
-use clouds::CloudRegion;
+use clouds::{CloudRegion, ProviderType};
 use provider_requests::account::DescribeAccount;
 
 use crate::probes::REPORTS_LIMITS;
@@ -47,13 +47,17 @@ pub(crate) async fn run(options: &Options, region: CloudRegion, folder: &Path) -
     fs::write(&record, redact(&test.record()?, names)?)?;
     test.output.line(&format!(
         "\n`{}` has this output and the plan's calls, without credentials, IDs and addresses. \
-         Please read it, and attach it to a report.",
+         Please read it, and attach it to a report at https://github.com/inferadb/deploy/issues.",
         record.display()
     ));
     match id {
         Some(id) if wrong == 0 => {
             let (costs, next_step) = (options.costs(&id), options.next_step(&id));
             test.output.line(&format!("\n{costs} {next_step}"));
+            if test.region.provider_type == ProviderType::DigitalOcean {
+                test.output
+                    .line("That test also needs a key in INFERADB_ENCRYPTION_KEY.");
+            }
             Ok(())
         }
         _ => Err(format!("{wrong} of the probes failed. Their results are above.").into()),
@@ -84,6 +88,7 @@ impl Test {
         let log = fs::read_to_string(self.folder.join(LOG)).unwrap_or_default();
         let is_call = |line: &&str| CALLERS.iter().any(|module| line.contains(module));
         let calls: Vec<_> = log.lines().filter(is_call).collect();
-        Ok(format!("{output}\n── Calls\n{}\n", calls.join("\n")))
+        let title = "Calls of the plan. Those for objects that do not exist yet are meant to fail";
+        Ok(format!("{output}\n── {title}\n{}\n", calls.join("\n")))
     }
 }
