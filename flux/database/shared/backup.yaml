@@ -57,6 +57,8 @@ spec:
               value: /scratch
             - name: MASTER_KEY_FINGERPRINT_FILE
               value: /var/run/master-key/fingerprint
+            - name: ABANDONED_BACKUP_FILE
+              value: /var/run/abandoned-backup/name
             - name: FDB_TLS_CERTIFICATE_FILE
               value: /var/run/fdb-tls/tls.crt
             - name: FDB_TLS_KEY_FILE
@@ -77,6 +79,7 @@ spec:
             - { name: fdb-cluster-file, mountPath: /var/run/fdb, readOnly: true }
             - { name: scratch, mountPath: /scratch }
             - { name: master-key-fingerprint, mountPath: /var/run/master-key, readOnly: true }
+            - { name: abandoned-backup, mountPath: /var/run/abandoned-backup, readOnly: true }
             - { name: fdb-tls, mountPath: /var/run/fdb-tls, readOnly: true }
             - { name: tmp, mountPath: /tmp }
       volumes:
@@ -90,6 +93,10 @@ spec:
         - name: master-key-fingerprint
           secret:
             secretName: master-key-fingerprint
+            optional: true
+        - name: abandoned-backup
+          configMap:
+            name: abandoned-backup # a person creates it to open a new database: docs/runbooks/fdb-restore.md
             optional: true
         - name: fdb-tls
           secret:

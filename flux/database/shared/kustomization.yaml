@@ -41,3 +41,4 @@ patches:
       kind: Deployment
       name: fdb-status
   - path: region-gate.yaml
+  - path: status.yaml

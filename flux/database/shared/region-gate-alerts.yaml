@@ -18,6 +18,6 @@ spec:
             incident: serving
           annotations:
             summary: ${CLUSTER_NAME} is active, but its gate keeps the clients of the database from becoming ready.
-            description: Another region serves the public name, the database cannot, or no gate answers. Read the log of the Deployment region-gate.
+            description: Another region serves the public name, the database cannot or is new, or no gate answers. Run `flux inferadb status`, and read the log of the Deployment region-gate.
             dashboard_url: ${DASHBOARD_URL/UID/fleet}
             runbook_url: ${RUNBOOKS_URL}/region-failover.md

@@ -15,7 +15,7 @@ use crate::{Error, Result};
 pub const VARIABLE: &str = "INFERADB_ENCRYPTION_KEY";
 
 /// The value of [`VARIABLE`] in a job that only plans. Another job has the key, and applies.
-const WITHHELD: &str = "withheld";
+pub const WITHHELD: &str = "withheld";
 
 /// The start of the header in every version. The number of the version follows.
 const HEADER_START: &[u8] = b"inferadb-encrypted-v";

@@ -2,10 +2,6 @@
 
 terraform {
   required_version = ">= 1.11"
-
-  required_providers {
-    aws = { source = "hashicorp/aws", version = "~> 6.40" }
-  }
 }
 
 provider "aws" {

@@ -8,7 +8,7 @@ locals {
   has_database_pool = local.has_database && local.has_backups
   postgres_apps     = [for name, app in var.apps : name if lookup(app, "postgres", false)]
 
-  regions       = merge(var.regions, { (var.name) = { service_cidr = var.service_cidr, backup_region = var.backup_region } })
+  regions       = merge(var.regions, { (var.name) = { service_cidr = var.service_cidr, backup_region = var.backup_region, region = var.region } })
   active_region = coalesce(var.active_region, var.name)
   api_cidrs     = local.has_backups ? concat(var.admin_cidrs, [var.cidr_block]) : var.admin_cidrs
 
@@ -181,6 +181,28 @@ locals {
     local.has_database_pool ? { FDB_REDUNDANCY_MODE = var.database.redundancy } : {},
   )
 
+  # With this, the plugin's commands for running clusters need no checkout, and any one region that answers.
+  description = {
+    format      = 1
+    environment = local.environment
+    region      = var.name
+    profile     = var.profile
+    cloud       = var.cloud
+    account     = local.is_on_cloud ? module.region.account_id : null
+    components  = var.components
+    domain      = var.domain
+    dns_record  = local.gateway_name.record
+    regions = {
+      for name, region in local.regions : name => {
+        cluster         = "${local.environment}-${name}"
+        provider_region = name == var.name ? module.region.provider_region : coalesce(region.region, name)
+        dns_address     = cidrhost(region.service_cidr, 10)
+        backup_bucket   = local.has_database_pool ? "${local.bucket_prefixes[name]}-fdb-backup" : null
+        backup_region   = region.backup_region
+      }
+    }
+  }
+
   of_region = {
     ACCOUNT_ID           = local.is_on_cloud ? module.region.account_id : ""
     ALLOWED_CLIENT_CIDRS = jsonencode(coalesce(var.allowed_client_cidrs, [var.cidr_block, var.pod_cidr]))
@@ -190,6 +212,7 @@ locals {
     DNS_ZONE             = local.gateway_name.zone
     ENVIRONMENT          = local.environment
     FLEET_CLUSTERS       = jsonencode([for name in keys(local.regions) : { cluster = "${local.environment}-${name}" }])
+    FLEET_DESCRIPTION    = jsonencode(local.description)
     POD_CIDR             = var.pod_cidr
     PROVIDER_REGION      = module.region.provider_region
     REGION               = var.name

@@ -234,7 +234,7 @@ variable "secret_recipients" {
 
 variable "regions" {
   description = "The regions that share one database, by name. Pass the same map to each. They need distinct CIDR blocks."
-  type        = map(object({ service_cidr = string, backup_region = string }))
+  type        = map(object({ service_cidr = string, backup_region = string, region = optional(string) }))
   default     = {}
   nullable    = false
 
@@ -244,8 +244,8 @@ variable "regions" {
   }
 
   validation {
-    condition     = length(var.regions) == 0 || try(var.regions[var.name].service_cidr == var.service_cidr && var.regions[var.name].backup_region == var.backup_region, false)
-    error_message = "`regions` must have this region, with its `service_cidr` and its `backup_region`."
+    condition     = length(var.regions) == 0 || try(var.regions[var.name].service_cidr == var.service_cidr && var.regions[var.name].backup_region == var.backup_region && var.regions[var.name].region == var.region, false)
+    error_message = "`regions` must have this region, with its `service_cidr`, its `backup_region`, and its `region` if that is set."
   }
 }
 

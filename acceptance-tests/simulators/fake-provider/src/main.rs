@@ -74,6 +74,7 @@ fn run() -> Result<ExitCode> {
 fn answer(message: &Message) -> Result<Reply> {
     Ok(match message {
         Message::General((), GeneralRequest::CheckVersion(it)) => it.reply(()),
+        Message::General((), GeneralRequest::CheckConfigs(it)) => it.reply(Vec::new()),
         Message::General((), GeneralRequest::FindImportId(it)) => it.reply(read("import-id")),
         Message::General((), GeneralRequest::RemoveContexts(it)) => {
             it.reply(parse("contexts")?.unwrap_or_default())

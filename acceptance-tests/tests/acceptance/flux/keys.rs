@@ -91,6 +91,11 @@ async fn the_role_belongs_to_the_failover(fleet: &Fleet) {
     set_role("\"active\"").await;
     fleet.plan().await.is_empty_plan();
     configure(fleet, "retired", "");
+    let annotate = "-n flux-system annotate configmap cluster-state";
+    let pin = format!("{annotate} kustomize.toolkit.fluxcd.io/reconcile");
+    fleet.live.kubectl(&format!("{pin}=disabled")).await;
+    (fleet.apply().await.fails()).says(&["Another command is changing", "failover"]);
+    fleet.live.kubectl(&format!("{pin}-")).await;
     fleet.apply().await.succeeds();
     assert_eq!(fleet.value("default", "role").await, "active");
 

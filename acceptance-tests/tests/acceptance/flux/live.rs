@@ -27,7 +27,7 @@ type Kill = Arc<Mutex<Option<(usize, u32)>>>;
 pub(crate) struct Live {
     _process: Child,
     _folder: TempDir,
-    kubeconfig: String,
+    pub(super) kubeconfig: String,
     kill: Kill,
 }
 

@@ -12,7 +12,7 @@ use tempfile::TempDir;
 use terraform_driver::workspace::Install;
 use terraform_driver::{Kind, Workspace};
 use test_support::folders::{copy, copy_except, files_below};
-use test_support::repository;
+use test_support::{built, repository};
 
 use super::hashicorp::{HashicorpProvider, reattach};
 use super::live::{Checkout, GIT_PASSWORD, Live, config_map, manifests};
@@ -332,6 +332,41 @@ async fn one_apply_deploys_inferadb_with_a_standby(kind: Kind) {
     example.apply().await;
     assert!(is_available(&active, "inferadb", "inferadb-control").await);
     assert!(!is_available(&standby, "inferadb", "inferadb-control").await);
+
+    // The plugin needs no checkout. With one context, it finds the other region through the cloud.
+    let id = "production/digitalocean/nyc1/nyc1/production-nyc1";
+    let home = tempfile::tempdir().unwrap();
+    let plugin = async |line: &str| {
+        let mut command = tokio::process::Command::new(built("flux-inferadb"));
+        command.args(line.split(' ')).current_dir(home.path());
+        command.envs(world.env()).env("HOME", home.path());
+        let output = command.env_remove("KUBECONFIG").output().await.unwrap();
+        String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
+    };
+    let added = plugin(&format!("kubeconfig {id}")).await;
+    assert!(added.contains("production-nyc1` is the current"), "{added}");
+    let access = format!(
+        "--kubeconfig production-nyc1={} --kubeconfig production-sfo3={}",
+        active.kubeconfig, standby.kubeconfig
+    );
+    let status = plugin(&format!("status production {access}")).await;
+    println!("{status}");
+    for text in ["production-nyc1", "production-sfo3", "standby"] {
+        assert!(status.contains(text), "{text}");
+    }
+
+    // As a failover does. Flux then starts the services without a commit, and no apply stops them.
+    let role = r#"{"data":{"DATABASE_ROLE":"active","ACTIVE_REGION_DNS":"10.221.0.10"}}"#;
+    let patch = "-n flux-system patch configmap cluster-state --type=merge -p";
+    standby.kubectl(&format!("{patch} {role}")).await;
+    let wait = "-n inferadb wait deployment/inferadb-control --timeout=5m --for";
+    standby.kubectl(&format!("{wait}=create")).await;
+    standby
+        .kubectl(&format!("{wait}=condition=Available"))
+        .await;
+    example.edit("active_region = \"sfo3\"", "active_region = \"nyc1\"");
+    example.apply().await;
+    assert!(is_available(&standby, "inferadb", "inferadb-control").await);
 }
 
 fn copy_modules(workspace: &Workspace) {

@@ -24,6 +24,7 @@ mod lost_region;
 mod ordered_changes;
 mod outage;
 mod own_app;
+mod own_terraform;
 mod product;
 mod real_dns;
 mod resolver;

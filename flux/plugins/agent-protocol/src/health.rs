@@ -39,6 +39,19 @@ pub struct HealthReport {
     pub has_complete_copy: bool,
     /// The age of the last heartbeat in the data. On a standby, this is the age of the copy.
     pub heartbeat_age: Option<Duration>,
+    /// Why a new database has no clients yet.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub withheld: Option<Withheld>,
+}
+
+/// What a new database waits for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Withheld {
+    /// No backup agent has read the bucket yet.
+    ForCheck,
+    /// The bucket has the backup of other data, which a person must restore or abandon.
+    ForBackup,
 }
 
 impl HealthReport {
@@ -66,6 +79,10 @@ impl HealthReport {
             replication_lag: duration("fdb_dr_lag_seconds"),
             has_complete_copy: is("fdb_dr_complete_copy"),
             heartbeat_age: duration("fdb_heartbeat_age_seconds"),
+            withheld: count("fdb_withheld_for_backup").map(|flag| match flag {
+                0 => Withheld::ForCheck,
+                _ => Withheld::ForBackup,
+            }),
         })
     }
 }

@@ -13,7 +13,7 @@ mod request;
 
 pub use answers::{Description, Recovered, State, Verification};
 pub use encoding::{decode, decode_operation, encode, encode_operation};
-pub use health::HealthReport;
+pub use health::{HealthReport, Withheld};
 pub use keys::{Change, Delegation, Entry, FORMAT, InvalidValue, Key, Values};
 pub use programs::{
     BackupStatus, MAX_BACKUP_LAG, RestorablePoint, RestoreStatus, parse_replication,

@@ -27,7 +27,7 @@ use crate::{migration, yaml_edit};
 pub struct ClusterFile {
     /// The format of its region's deployed values.
     #[serde(skip_serializing_if = "Option::is_none")]
-    format: Option<u32>,
+    pub(crate) format: Option<u32>,
     /// The short name, such as `prod-nyc1`.
     pub name: String,
     /// The environment, such as `production`.
@@ -183,8 +183,16 @@ impl ClusterFile {
     }
 
     fn checked(self, path: &str) -> Result<Self> {
+        match self.problem() {
+            Some(problem) => Err(invalid(path, &problem)),
+            None => Ok(self),
+        }
+    }
+
+    /// Returns why no command can use it.
+    pub(crate) fn problem(&self) -> Option<String> {
         if self.profile.is_on_cloud() && (self.home.is_none() || self.home_region.is_none()) {
-            return Err(invalid(path, "it lacks `home` or `home_region`"));
+            return Some("it lacks `home` or `home_region`".to_owned());
         }
         // These values become arguments of programs and names of files.
         let names = [
@@ -197,12 +205,9 @@ impl ClusterFile {
             value.starts_with(|c: char| c.is_ascii_alphanumeric())
                 && value.chars().all(|c| c.is_ascii_alphanumeric() || c == '-')
         };
-        for name in names.into_iter().chain(&self.home_region) {
-            if !is_name(name) {
-                return Err(invalid(path, &format!("`{name}` is not a name")));
-            }
-        }
-        Ok(self)
+        let mut names = names.into_iter().chain(&self.home_region);
+        let name = names.find(|name| !is_name(name))?;
+        Some(format!("`{name}` is not a name"))
     }
 
     pub(crate) fn text(&self) -> String {
@@ -241,7 +246,7 @@ impl ClusterFile {
     }
 
     /// Returns the images that it verifies while it is a standby.
-    pub(crate) fn verified_images(&self) -> &[String] {
+    pub fn verified_images(&self) -> &[String] {
         self.inferadb.as_ref().map_or(&[], |it| &it.verified_images)
     }
 

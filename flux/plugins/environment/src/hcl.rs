@@ -12,7 +12,12 @@ pub(crate) struct Body {
 }
 
 enum Item {
-    Attribute { name: String, expression: String },
+    Attribute {
+        name: String,
+        expression: String,
+        /// The value, unless Terraform computes it.
+        literal: Option<Json>,
+    },
     Block(String),
     Gap,
 }
@@ -31,7 +36,11 @@ impl Body {
     pub(crate) fn values(mut self, object: &Json) -> Self {
         for (name, value) in object.as_object().into_iter().flatten() {
             if !value.is_null() {
-                self = self.expression(&key(name), &literal(value));
+                self.items.push(Item::Attribute {
+                    name: key(name),
+                    expression: literal(value),
+                    literal: Some(value.clone()),
+                });
             }
         }
         self
@@ -42,8 +51,17 @@ impl Body {
         self.items.push(Item::Attribute {
             name: name.to_owned(),
             expression: expression.to_owned(),
+            literal: expression.parse().ok().map(Json::Bool),
         });
         self
+    }
+
+    /// Returns the name of each attribute, and its value unless Terraform computes it.
+    pub(crate) fn attributes(&self) -> impl Iterator<Item = (&str, Option<&Json>)> {
+        self.items.iter().filter_map(|item| match item {
+            Item::Attribute { name, literal, .. } => Some((name.as_str(), literal.as_ref())),
+            Item::Block(_) | Item::Gap => None,
+        })
     }
 
     /// Adds a block after an empty line. `header` is its type with its labels.
@@ -89,7 +107,9 @@ impl Body {
         for group in self.items.chunk_by(are_aligned) {
             let width = group.iter().filter_map(Item::width).max().unwrap_or(0);
             lines.extend(group.iter().map(|item| match item {
-                Item::Attribute { name, expression } => format!("{name:width$} = {expression}"),
+                Item::Attribute {
+                    name, expression, ..
+                } => format!("{name:width$} = {expression}"),
                 Item::Block(text) => text.clone(),
                 Item::Gap => String::new(),
             }));
@@ -102,9 +122,9 @@ impl Item {
     /// Returns the width of the name, if its `=` is aligned with those of its neighbors.
     fn width(&self) -> Option<usize> {
         match self {
-            Self::Attribute { name, expression } if !expression.contains('\n') => {
-                Some(name.chars().count())
-            }
+            Self::Attribute {
+                name, expression, ..
+            } if !expression.contains('\n') => Some(name.chars().count()),
             _ => None,
         }
     }

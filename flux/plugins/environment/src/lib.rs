@@ -14,6 +14,7 @@ pub mod ci;
 pub mod cluster_file;
 mod cost;
 mod deployed;
+pub mod description;
 mod draft;
 mod environment;
 mod error;

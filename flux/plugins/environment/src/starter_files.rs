@@ -10,6 +10,7 @@ use crate::ci;
 use crate::environment::Environment;
 use crate::error::Result;
 use crate::generated_file::GeneratedFile;
+use crate::terraform::{PROVIDERS_FILE, REPAIR_OVERRIDE};
 
 /// States, plans and these configs contain credentials.
 const IGNORED: [&str; 12] = [
@@ -18,7 +19,7 @@ const IGNORED: [&str; 12] = [
     "*.tfstate",
     "*.tfstate.*",
     "*.tfplan",
-    "*_override.tf",
+    REPAIR_OVERRIDE.0,
     "*.agekey",
     "kubeconfig*",
     "*.kubeconfig",
@@ -62,6 +63,11 @@ pub(crate) fn is_shared(path: &str) -> bool {
     SHARED_FILES.contains(&path)
 }
 
+/// Returns whether these files add the exception to `.gitignore` that a path needs.
+pub(crate) fn unhides(files: &[GeneratedFile], path: &str) -> bool {
+    path.ends_with(PROVIDERS_FILE) && files.iter().any(|file| file.path == ".gitignore")
+}
+
 /// Returns the files that the repository does not have yet.
 pub(crate) fn missing(environment: &Environment, root: &Path) -> Result<Vec<GeneratedFile>> {
     let tree = &environment.tree;
@@ -103,14 +109,22 @@ fn with_ignored_patterns(root: &Path) -> Result<Option<GeneratedFile>> {
     let old = old.map_err(|source| Error::Read { path, source })?;
     let text = old.as_deref().unwrap_or_default();
     let newline = if text.contains("\r\n") { "\r\n" } else { "\n" };
-    let new = IGNORED
-        .into_iter()
-        .filter(|pattern| !text.lines().any(|line| line == *pattern));
-    let added: String = new.flat_map(|pattern| [pattern, newline]).collect();
-    Ok((!added.is_empty()).then(|| GeneratedFile {
+    let lacks = |pattern: &&str| !text.lines().any(|line| line == *pattern);
+    let new = IGNORED.into_iter().filter(lacks);
+    // The user's own lines come after these, so that their exceptions still apply.
+    let mut content: String = new.flat_map(|pattern| [pattern, newline]).collect();
+    content += text;
+    // Many lists of patterns for Terraform hide all override files.
+    let exception = format!("!{PROVIDERS_FILE}");
+    if lacks(&exception.as_str()) {
+        if !content.ends_with('\n') {
+            content += newline;
+        }
+        content.extend([&exception, newline]);
+    }
+    Ok((content != text).then(|| GeneratedFile {
         path: FILE.to_owned(),
-        // The user's own lines come last, so that their exceptions still apply.
-        content: added + text,
+        content,
         stale_line: Some(1),
         is_new: old.is_none(),
     }))

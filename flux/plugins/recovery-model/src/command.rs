@@ -196,6 +196,13 @@ impl Command {
             world.sites[index(*own)].keys.is_unreported = false;
         }
         match self.run.request() {
+            Request::Failover { .. } | Request::Replicate { .. } if world.has_roles_in_clusters => {
+                world
+                    .sites
+                    .iter_mut()
+                    .for_each(|it| it.is_pinned &= !it.is_up);
+                return;
+            }
             Request::Failover { to, method, .. } if *method != Method::WithoutLoss => {
                 world.branch = index(*to);
             }

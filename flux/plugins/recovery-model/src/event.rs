@@ -16,7 +16,7 @@ pub enum Event {
     Rebuild(usize),
     CutLink,
     RepairLink,
-    /// A reverted commit, or a push from a stale clone, makes this site the active one.
+    /// A reverted commit, a push from a stale clone, or an apply names this site as the active one.
     Commit(usize),
     /// The clock of a site jumps by some minutes.
     Skew(usize, i32),

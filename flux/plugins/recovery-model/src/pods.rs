@@ -197,6 +197,9 @@ impl World {
     }
 
     pub(crate) fn apply_git(&mut self) {
+        if self.has_roles_in_clusters {
+            return;
+        }
         for site in self
             .sites
             .iter_mut()

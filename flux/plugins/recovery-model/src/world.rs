@@ -28,8 +28,11 @@ pub struct World {
     pub sites: Vec<Site>,
     /// True time, in minutes.
     pub now: u32,
-    /// The active site according to Git.
+    /// The active site according to Git, or to the Terraform configuration.
     pub(crate) branch: usize,
+    /// Whether each cluster keeps its own role, as with the module `platform`. No command then
+    /// changes `branch`, and only a new site reads it.
+    pub has_roles_in_clusters: bool,
     pub(crate) is_cut: bool,
     /// Whether somebody has restored from a checkout that lacks a region.
     pub(crate) has_blind_restore: bool,
@@ -173,6 +176,7 @@ impl Site {
             has_secret: true,
             heard,
             standby_silence: None,
+            may_hide_backup: false,
         };
         Beat::decide(&self.pod_keys(), &pulse)
     }
@@ -195,6 +199,7 @@ impl World {
             sites: (0..sites).map(|site| Site::new(site, site, 0)).collect(),
             now: 0,
             branch: 0,
+            has_roles_in_clusters: false,
             is_cut: false,
             has_blind_restore: false,
             histories: (0..sites)

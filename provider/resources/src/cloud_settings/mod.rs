@@ -80,6 +80,18 @@ impl CloudSettings {
         })
     }
 
+    /// Returns settings with which no cloud is connected to.
+    pub(crate) const fn unknown(connectors: Connectors) -> Self {
+        Self {
+            connectors,
+            aws: None,
+            digitalocean: None,
+            docker: None,
+            gcp: None,
+            metal: None,
+        }
+    }
+
     /// Leaves out the services that an outage of another region can stop.
     pub(crate) fn skip_global_services(&mut self) {
         if let Some(aws) = &mut self.aws {

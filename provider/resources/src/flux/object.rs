@@ -84,6 +84,7 @@ pub(super) struct Object {
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
 pub(super) struct ConfigMap {
+    pub(super) metadata: Metadata,
     pub(super) data: BTreeMap<String, String>,
 }
 

@@ -2,11 +2,6 @@
 
 terraform {
   required_version = ">= 1.11"
-
-  required_providers {
-    inferadb = { source = "unpublished.invalid/inferadb-deploy/inferadb", version = "~> 0.1" }
-    aws      = { source = "hashicorp/aws", version = "~> 6.40" }
-  }
 }
 
 provider "inferadb" {

@@ -21,7 +21,10 @@ spec:
     - name: starts-an-inferadb-image
       expression: >-
         (object.spec.containers + object.spec.?initContainers.orValue([]) + object.spec.?ephemeralContainers.orValue([])).exists(c,
-          c.image.startsWith('${IMAGE_REPOSITORY}/') && !(c.image in '${HELD_IMAGES}'.split(',')) &&
+          c.image.startsWith('${IMAGE_REPOSITORY}/') && !(
+            c.image in ['${IMAGE_REPOSITORY}/engine:${ENGINE_TAG:=none}', '${IMAGE_REPOSITORY}/control:${CONTROL_TAG:=none}'] &&
+            ('${DATABASE_ROLE}' == 'standby' || c.image in '${HELD_IMAGES}'.split(','))
+          ) &&
           !c.image.startsWith('${FDB_AGENT_REPOSITORY}:') && (
             request.operation != 'UPDATE' ||
             !(oldObject.spec.containers + oldObject.spec.?initContainers.orValue([]) + oldObject.spec.?ephemeralContainers.orValue([]))

@@ -13,6 +13,7 @@ use inferadb_agent_protocol::{BackupStatus, Key, parse_replication};
 use super::contents::{Backup, Folder};
 use super::naming::{self, Purpose};
 use super::reading::cluster_key;
+use super::withheld;
 use crate::bucket::{BackupUrl, Bucket};
 use crate::context::Context;
 use crate::context::client::Access;
@@ -131,6 +132,9 @@ impl<'a> Keeper<'a> {
             }
             _ if is_locked || has_operation => return Ok(()),
             BackupStatus::Stopped | BackupStatus::Completed { .. } => {
+                if !withheld::release(self.database, &self.url).await? {
+                    return Ok(());
+                }
                 let Some(name) = self.start_in_turn().await? else {
                     return Ok(());
                 };

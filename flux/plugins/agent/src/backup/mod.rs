@@ -1,7 +1,7 @@
 //! Backups: `docs/operate/backups.md`.
 //!
-//! The `keeper` keeps one running. `contents` lists a backup in its bucket, and `reading` decodes
-//! and copies its files. `check`, `expiry` and `restore_test` are the jobs.
+//! The `keeper` keeps one running, unless the database is `withheld`. `contents` lists a backup in
+//! its bucket, and `reading` decodes and copies its files. `check`, `expiry` and `restore_test` are the jobs.
 
 mod blocks;
 pub(crate) mod check;
@@ -12,3 +12,4 @@ mod logs;
 pub(crate) mod naming;
 pub(crate) mod reading;
 pub(crate) mod restore_test;
+pub(crate) mod withheld;

@@ -4,13 +4,14 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
-use inferadb_agent_protocol::{Change, Delegation, Key, RestoreStatus, Values};
+use inferadb_agent_protocol::{Change, Delegation, Key, RestoreStatus, Values, Withheld};
 use inferadb_recovery::pods::{Availability, Beat, Keys, Pulse, restored_stamp};
 use inferadb_recovery::{Name, Version};
 use zeroize::Zeroizing;
 
 use super::epochs::Epochs;
 use super::lock::fence;
+use crate::backup::withheld;
 use crate::context::client::{Access, Hangs, MAX_HANG};
 use crate::database::{Database, SECRET, apply, new_stamp, read_values, read_version};
 
@@ -25,6 +26,7 @@ pub(crate) struct Health(Arc<Mutex<Findings>>);
 #[derive(Default)]
 struct Findings {
     availability: Option<Availability>,
+    withheld: Option<Withheld>,
     /// When the database last answered.
     read: Duration,
     /// When the client library last answered, even with an error.
@@ -41,15 +43,25 @@ impl Health {
         Availability::after(findings.availability, now.saturating_sub(findings.read))
     }
 
+    pub(crate) fn withheld(&self) -> Option<Withheld> {
+        self.findings().withheld
+    }
+
     /// Whether only a restart can help.
     pub(crate) fn hangs(&self, now: Duration) -> bool {
         now.saturating_sub(self.findings().returned) > MAX_HANG
     }
 
-    fn record(&self, availability: Option<Availability>, now: Duration) {
+    fn record(
+        &self,
+        availability: Option<Availability>,
+        withheld: Option<Withheld>,
+        now: Duration,
+    ) {
         let availability = availability.or(self.availability(now));
         *self.findings() = Findings {
             availability,
+            withheld,
             read: now,
             returned: now,
         };
@@ -67,6 +79,7 @@ struct Reading {
     values: Values,
     version: Version,
     secret: Option<Zeroizing<String>>,
+    withheld: Option<Withheld>,
 }
 
 impl Heartbeat<'_> {
@@ -84,7 +97,18 @@ impl Heartbeat<'_> {
             Ok((_, beat)) => beat.availability(),
             Err(_) => Some(Availability::Locked),
         };
-        self.health.record(availability, host.uptime());
+        let is_withheld = matches!(
+            decision,
+            Ok((
+                _,
+                Beat::Serve {
+                    is_withheld: true,
+                    ..
+                }
+            ))
+        );
+        let withheld = reading.withheld.filter(|_| is_withheld);
+        self.health.record(availability, withheld, host.uptime());
         let (keys, beat) = decision?;
         match (keys.stamp, &reading.secret) {
             (Some(stamp), Some(secret)) if beat.offers_epoch() => {
@@ -103,6 +127,7 @@ impl Heartbeat<'_> {
                 Ok(Reading {
                     values: read_values(&*transaction).await?,
                     version: read_version(&*transaction).await?,
+                    withheld: withheld::read(&*transaction).await?,
                     secret: secret.map(|it| String::from_utf8_lossy(&it).into_owned().into()),
                 })
             })
@@ -118,6 +143,7 @@ impl Heartbeat<'_> {
             has_secret: reading.secret.is_some(),
             heard: &self.epochs.heard().await?,
             standby_silence: confirmed.map(|time| now.saturating_sub(Duration::from_millis(time))),
+            may_hide_backup: reading.withheld.is_some(),
         };
         Ok((keys, Beat::decide(&keys, &pulse)))
     }
@@ -162,9 +188,13 @@ impl Heartbeat<'_> {
         let mut changes = vec![Change::set(Key::Region, self.region)];
         changes.extend(identity.then(|| Change::set(Key::Stamp, new_stamp(self.region))));
         let secret = secret.then(|| Zeroizing::new(hex::encode(rand::random::<[u8; 32]>())));
+        let has_backups = self.database.context.host.variable("HAS_BACKUPS").is_some();
         self.database
             .commit_if(Access::Admin, &expected, |transaction| {
                 apply(transaction, &changes);
+                if identity && has_backups {
+                    withheld::begin(transaction);
+                }
                 if let Some(secret) = &secret {
                     transaction.set(SECRET, secret.as_bytes());
                 }

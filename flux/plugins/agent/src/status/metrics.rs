@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use inferadb_agent_protocol::{Key, Values};
+use inferadb_agent_protocol::{Key, Values, Withheld};
 use serde_json::Value as Json;
 
 use super::drain_guard::Evictable;
@@ -78,6 +78,7 @@ const FIELDS: [(&str, &str, &str); 11] = [
 pub(crate) struct Sample<'a> {
     pub(crate) status: &'a Json,
     pub(crate) values: Option<Values>,
+    pub(crate) withheld: Option<Withheld>,
     /// The number of storage servers that have data, including those that are down.
     pub(crate) storage_servers: Option<usize>,
     /// Whether the operator has not chosen the coordinators yet.
@@ -207,6 +208,11 @@ impl Sample<'_> {
             "fdb_fenced",
             "Whether it has yielded to other data.",
             is_fenced,
+        );
+        metrics.number(
+            "fdb_withheld_for_backup",
+            "Only while a new database is closed: whether its bucket is known to have a backup.",
+            self.withheld.map(|it| (it == Withheld::ForBackup).into()),
         );
         let heartbeat = values.parse(Key::Heartbeat).ok().flatten();
         let age = heartbeat.map(|time| self.now.saturating_sub(Duration::from_millis(time)));

@@ -125,6 +125,7 @@ impl Pages {
             // Without a status, the database counts as unavailable.
             status: status.as_ref().unwrap_or(&Json::Null),
             values: values.ok(),
+            withheld: self.health.withheld(),
             storage_servers: storage_servers.ok(),
             has_empty_cluster_file: database.has_empty_file().await,
             ca_expiry: self.ca_expiry().await,

@@ -58,6 +58,7 @@ fn keeper_pod() -> (BackupPod, Arc<Mutex<Option<Vec<String>>>>) {
         }
     }));
     pod.pod.machine.set("SNAPSHOT_INTERVAL", "86400s");
+    pod.pod.store("nyc1").add("stamp=A.0.nyc1");
     (pod, written)
 }
 
@@ -101,7 +102,7 @@ async fn only_a_database_that_serves_starts_a_backup() {
 
     // A restore begins while the backup starts.
     answer(pod, ABORTED, NO_DR);
-    let mut later = ["", "", "operation=eyJ9", ""].into_iter();
+    let mut later = ["", "", "", "operation=eyJ9", ""].into_iter();
     pod.store("nyc1").before_transaction = Some(Box::new(move |it| it.add(later.next().unwrap())));
     keeper.round().await.unwrap();
     assert_eq!(changes(pod)[1..], ["abort"]);
@@ -115,7 +116,12 @@ async fn two_agents_start_one_backup() {
 
     // The other agent takes its turn between this agent's read and its commit.
     answer(pod, ABORTED, NO_DR);
-    let mut turns = [String::new(), format!("backup-start={}", now - 1)].into_iter();
+    let mut turns = [
+        String::new(),
+        String::new(),
+        format!("backup-start={}", now - 1),
+    ]
+    .into_iter();
     pod.store("nyc1").before_transaction = Some(Box::new(move |store| {
         store.meanwhile = turns.next().unwrap_or_default();
     }));

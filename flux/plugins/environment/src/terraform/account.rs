@@ -3,14 +3,14 @@
 use clouds::ProviderType;
 use serde_json::json;
 
-use super::providers;
+use super::providers::{self, Root};
 use crate::environment::Environment;
 use crate::hcl::Body;
 
 const MODULES: &str = "../../modules";
 
 /// Returns `None` if the home has no such root.
-pub(super) fn root(environment: &Environment) -> Option<Body> {
+pub(super) fn root(environment: &Environment) -> Option<Root> {
     let settings = environment.settings();
     let home = environment.home()?.api();
     let call = home.account_module(environment.name(), settings)?;
@@ -21,7 +21,7 @@ pub(super) fn root(environment: &Environment) -> Option<Body> {
         providers.push(providers::google(environment));
     }
     let account = providers::module(&settings.release, MODULES, call.module).append(call.arguments);
-    let mut root = providers::root(providers).block(r#"module "account""#, account);
+    let mut root = Body::new().block(r#"module "account""#, account);
     if let Some(billing_account) = &settings.gcp_billing_account {
         let budget =
             providers::module(&settings.release, MODULES, "gcp-cost-alerts").values(&json!({
@@ -37,5 +37,5 @@ pub(super) fn root(environment: &Environment) -> Option<Body> {
         "Name servers of the zone.",
         "module.account.name_servers",
     );
-    Some(root.gap().append(call.outputs))
+    Some(providers::root(providers, root.gap().append(call.outputs)))
 }

@@ -5,14 +5,18 @@
 
 mod account;
 mod backend;
+mod configs;
 mod providers;
 mod region;
 mod registries;
 mod resources;
+mod sources;
 
 use std::collections::BTreeMap;
 
 pub use self::backend::{account_backend, account_state_copies, region_backend};
+pub use self::configs::{ResourceConfig, resource_configs};
+pub use self::sources::{EXTENSIONS, configuration, source_folders};
 use crate::environment::Environment;
 use crate::hcl::Body;
 
@@ -26,11 +30,18 @@ pub const REPAIR_OVERRIDE: (&str, &str) = (
     "module \"cluster\" {\n  region_id = module.region.id\n}\n",
 );
 
+/// The file with the versions of a root's providers. A module can only have one ordinary block
+/// `required_providers`, which is left to the user. Terraform merges an override file into it.
+pub(crate) const PROVIDERS_FILE: &str = "providers_override.tf";
+
+/// The file with which a user gives a region's root another backend.
+pub const BACKEND_OVERRIDE: &str = "backend_override.tf";
+
 /// Returns the files of all roots by path.
 pub fn files(environment: &Environment) -> BTreeMap<String, String> {
     let mut roots = Vec::new();
-    if let Some((folder, main)) = environment.account_folder().zip(account::root(environment)) {
-        roots.push((folder, main, account_backend(environment)));
+    if let Some((folder, root)) = environment.account_folder().zip(account::root(environment)) {
+        roots.push((folder, root, account_backend(environment)));
     }
     for region in environment.regions() {
         roots.push((
@@ -40,8 +51,12 @@ pub fn files(environment: &Environment) -> BTreeMap<String, String> {
         ));
     }
     let mut files = BTreeMap::new();
-    for (folder, main, backend) in roots {
-        files.insert(format!("{folder}/main.tf"), main.into_text());
+    for (folder, root, backend) in roots {
+        files.insert(format!("{folder}/main.tf"), root.main.into_text());
+        files.insert(
+            format!("{folder}/{PROVIDERS_FILE}"),
+            root.providers.into_text(),
+        );
         // In its own file, because the first plan runs before the bucket exists.
         if let Some(backend) = backend {
             let terraform = Body::new().block("terraform", backend.home.api().backend(&backend));

@@ -29,22 +29,32 @@ pub(super) struct Provider {
     configuration: Body,
 }
 
-/// Starts a root with these providers.
-pub(super) fn root(providers: Vec<Provider>) -> Body {
+/// The files of a root, without its backend.
+pub(super) struct Root {
+    pub(super) main: Body,
+    /// The block `required_providers`.
+    pub(super) providers: Body,
+}
+
+/// Returns a root with these providers, and the further content of its main file.
+pub(super) fn root(providers: Vec<Provider>, content: Body) -> Root {
     let required: Json = providers
         .iter()
         .map(|provider| (provider.name, provider.requirement.clone()))
         .collect();
-    let terraform = Body::of(&json!({ "required_version": ">= 1.11" }))
-        .block("required_providers", Body::of(&required));
-    let mut root = Body::new().block("terraform", terraform);
+    let required = Body::new().block("required_providers", Body::of(&required));
+    let terraform = Body::of(&json!({ "required_version": ">= 1.11" }));
+    let mut main = Body::new().block("terraform", terraform);
     for provider in providers {
-        root = root.block(
+        main = main.block(
             &format!("provider \"{}\"", provider.name),
             provider.configuration,
         );
     }
-    root
+    Root {
+        main: main.gap().append(content),
+        providers: Body::new().block("terraform", required),
+    }
 }
 
 /// Starts the call of a module in a root. `modules` leads from there to a local release's modules.

@@ -3,12 +3,13 @@
 use clouds::ProviderType;
 use serde_json::{Value as Json, json};
 
-use super::{providers, registries, resources};
+use super::providers::{self, Root};
+use super::{registries, resources};
 use crate::environment::Environment;
 use crate::hcl::Body;
 use crate::settings::{PrivateNetwork, Region};
 
-pub(super) fn root(environment: &Environment, region: &Region) -> Body {
+pub(super) fn root(environment: &Environment, region: &Region) -> Root {
     let settings = environment.settings();
     let mut providers = vec![providers::inferadb(environment, region)];
     providers.extend(
@@ -21,7 +22,7 @@ pub(super) fn root(environment: &Environment, region: &Region) -> Body {
     }
     let call = |name, arguments| module(environment, region, name).append(arguments);
     let network = call("region", resources::region(environment, region));
-    let mut root = with_variables(providers::root(providers), environment, region)
+    let mut root = variables(environment, region)
         .block(r#"module "patches""#, patches(environment, region))
         .block(r#"module "region""#, network);
     if let Some(network) = settings.routed_network(region) {
@@ -47,7 +48,7 @@ pub(super) fn root(environment: &Environment, region: &Region) -> Body {
         root = root.block(r#"module "services""#, arguments);
         outputs = outputs.gap().append(services.outputs);
     }
-    root.gap().append(outputs)
+    providers::root(providers, root.gap().append(outputs))
 }
 
 fn module(environment: &Environment, region: &Region, name: &str) -> Body {
@@ -55,7 +56,8 @@ fn module(environment: &Environment, region: &Region, name: &str) -> Body {
 }
 
 /// Variables are only for what cannot be in the file: the choices of one destroy, and a secret.
-fn with_variables(mut root: Body, environment: &Environment, region: &Region) -> Body {
+fn variables(environment: &Environment, region: &Region) -> Body {
+    let mut root = Body::new();
     let variable = |description: &str, kind: &str, rest: Json| {
         Body::of(&json!({ "description": description }))
             .expression("type", kind)

@@ -80,7 +80,9 @@ fn check_new_files(root: &Path, files: &[GeneratedFile]) -> Result<()> {
     let mut paths = Vec::new();
     for file in new.clone() {
         path_on_disk(root, &file.path)?;
-        paths.extend(Some(file.path.as_str()).filter(|path| !starter_files::is_shared(path)));
+        let path = file.path.as_str();
+        let is_exempt = starter_files::is_shared(path) || starter_files::unhides(files, path);
+        paths.extend((!is_exempt).then_some(path));
     }
     if let Some((pattern, path)) = first_ignored(root, &paths) {
         return Err(EnvironmentError::Usage(format!(

@@ -6,6 +6,7 @@
 //! context is never used.
 
 pub(crate) mod certificates;
+pub(crate) mod discovery;
 pub(crate) mod dns;
 pub(crate) mod git;
 pub mod inventory;

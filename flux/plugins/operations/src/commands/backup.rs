@@ -7,7 +7,8 @@ use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
 use serde::Serialize;
 
-use crate::clients::inventory::{AccessArgs, ClusterArgs, Fleet, RepositoryArgs};
+use crate::clients::discovery;
+use crate::clients::inventory::{AccessArgs, ClusterArgs, RepositoryArgs};
 use crate::database::{Backup, Bucket, Timestamp};
 use crate::output::duration;
 use crate::output::progress::{Poll, Step, wait_until};
@@ -114,7 +115,12 @@ pub(crate) async fn run(args: &BackupArgs) -> Result<Status> {
 }
 
 async fn list(args: &ListArgs) -> Result<Status> {
-    let fleet = Fleet::open(&args.repository)?.with_access(&args.access)?;
+    let fleet = discovery::fleet(
+        &args.repository,
+        &args.access,
+        Some(&args.cluster.environment),
+    )
+    .await?;
     let cluster = args.cluster.find(&fleet)?;
     let bucket = Bucket::select(&fleet, cluster, args.from.as_deref())?;
     let step = Step::start(format!("Reading {}", bucket.name()));
@@ -150,7 +156,12 @@ async fn list(args: &ListArgs) -> Result<Status> {
 }
 
 async fn now(args: &NowArgs) -> Result<Status> {
-    let fleet = Fleet::open(&args.repository)?.with_access(&args.access)?;
+    let fleet = discovery::fleet(
+        &args.repository,
+        &args.access,
+        Some(&args.cluster.environment),
+    )
+    .await?;
     let cluster = args.cluster.find(&fleet)?;
     let bucket = Bucket::of(cluster, cluster)?;
     let region = Region::connect(cluster).await?;

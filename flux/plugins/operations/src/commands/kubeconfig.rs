@@ -13,7 +13,8 @@ use provider_requests::Request;
 use provider_requests::cluster::{Login, MergeKubeconfig, MergeTalosconfig, Merged};
 use provider_requests::general::RemoveContexts;
 
-use crate::clients::inventory::{Cluster, ClusterArgs, Fleet, RepositoryArgs};
+use crate::clients::discovery;
+use crate::clients::inventory::{AccessArgs, Cluster, ClusterArgs, RepositoryArgs, kubectl_files};
 use crate::clients::provider::Provider;
 use crate::output::duration;
 use crate::output::progress::Step;
@@ -23,13 +24,17 @@ use crate::output::{OutputArgs, Report, count};
 ///
 /// The other contexts in the file stay. An admin's context does not expire: kubectl renews the
 /// certificate with your credentials for the cloud. With `--group`, `--user` or `--static`, the
-/// file contains the certificate, and needs no such credentials.
+/// file contains the certificate, and needs no such credentials. ENV can also be the `id` of an
+/// `inferadb_cluster`.
 ///
 /// Exit codes: 0 for success, 2 if the command fails.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Use a cluster as an admin
   flux inferadb kubeconfig production nyc1
+
+  # Use a cluster of the module `platform`. The other commands then find its environment
+  flux inferadb kubeconfig production/digitalocean/sfo3/sfo3/production-sfo3
 
   # Give a colleague read access for a working day
   flux inferadb kubeconfig production nyc1 --user ada@example.com --group inferadb:viewers --ttl 8h --file viewer.kubeconfig
@@ -59,7 +64,7 @@ pub struct KubeconfigArgs {
 /// Add a cluster to your talosconfig, and switch to the cluster's context.
 ///
 /// The other contexts in the file stay. The context expires after `--ttl`. The context's default
-/// node is the first control-plane node.
+/// node is the first control-plane node. ENV can also be the `id` of an `inferadb_cluster`.
 ///
 /// Exit codes: 0 for success, 2 if the command fails.
 #[derive(Args, Debug)]
@@ -114,10 +119,9 @@ impl Report for Merged {
 }
 
 pub(crate) async fn kubeconfig(args: &KubeconfigArgs) -> Result<Status> {
-    let fleet = Fleet::open(&args.common.repository)?;
-    let cluster = args.common.cluster.find(&fleet)?;
     let login = if args.oidc {
-        oidc_login(&fleet.root, &cluster.environment)?
+        let root = args.common.repository.root()?;
+        oidc_login(&root, &args.common.cluster.environment)?
     } else if args.groups.is_empty() && args.user.is_none() && !args.is_static {
         Login::Renewed
     } else {
@@ -131,7 +135,7 @@ pub(crate) async fn kubeconfig(args: &KubeconfigArgs) -> Result<Status> {
         ttl: args.common.ttl,
         login,
     };
-    run(&args.common, cluster, "kubeconfig", request).await
+    run(&args.common, "kubeconfig", request).await
 }
 
 fn oidc_login(root: &Path, name: &str) -> Result<Login> {
@@ -149,26 +153,33 @@ fn oidc_login(root: &Path, name: &str) -> Result<Login> {
 }
 
 pub(crate) async fn talosconfig(args: &TalosconfigArgs) -> Result<Status> {
-    let fleet = Fleet::open(&args.common.repository)?;
-    let cluster = args.common.cluster.find(&fleet)?;
     let chosen = inferadb_terminal::process::path_from_env("TALOSCONFIG");
     let request = MergeTalosconfig {
         file: or_in_home(args.file.clone().or(chosen), ".talos/config")?,
         ttl: args.common.ttl,
         roles: args.roles.clone(),
     };
-    run(&args.common, cluster, "talosconfig", request).await
+    run(&args.common, "talosconfig", request).await
 }
 
 async fn run(
     args: &CommonArgs,
-    cluster: &Cluster,
     noun: &str,
     request: impl Request<Target = String, Answer = Merged>,
 ) -> Result<Status> {
-    let provider = Provider::locate()?.for_cluster(cluster);
-    let step = Step::start(format!("Getting a {noun} for {}", cluster.name));
-    let merged = provider.ask(cluster.id(), request).await?;
+    let target = &args.cluster.environment;
+    // No environment has a slash in its name. The provider checks the ID.
+    let (id, provider) = if target.contains('/') {
+        (target.clone(), Provider::locate()?)
+    } else {
+        let access = AccessArgs::default();
+        let fleet = discovery::fleet(&args.repository, &access, Some(target)).await?;
+        let cluster = args.cluster.find(&fleet)?;
+        (cluster.id(), Provider::locate()?.for_cluster(cluster))
+    };
+    let name = id.rsplit('/').next().unwrap_or_default();
+    let step = Step::start(format!("Getting a {noun} for {name}"));
+    let merged = provider.ask(id, request).await?;
     drop(step);
     args.output.print(&merged)?;
     Ok(Status::Success)
@@ -197,10 +208,8 @@ pub(super) async fn forget(cluster: &Cluster) {
     }
 }
 
-/// kubectl reads all files in `KUBECONFIG`, and the first one wins.
 fn kubeconfig_file(chosen: Option<&Path>) -> Result<PathBuf> {
-    let list = std::env::var_os("KUBECONFIG").unwrap_or_default();
-    let first = std::env::split_paths(&list).find(|path| !path.is_empty());
+    let first = kubectl_files().into_iter().next();
     or_in_home(chosen.map(Path::to_owned).or(first), ".kube/config")
 }
 

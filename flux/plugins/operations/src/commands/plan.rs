@@ -13,7 +13,7 @@ use crate::clients::git::{BRANCH, Branch, Checkout};
 use crate::clients::inventory::RepositoryArgs;
 use crate::clients::process::blocking;
 use crate::deployment::preview::{self, Format, Request};
-use crate::deployment::{Deployment, Plans, Purpose, open_generated};
+use crate::deployment::{Deployment, Plans, Purpose, check_values, open_generated};
 
 /// Show what the working tree would change in an environment.
 ///
@@ -51,7 +51,7 @@ pub struct PlanArgs {
     /// Region to plan [default: all, and the account]
     #[arg(value_name = "REGION")]
     region: Option<String>,
-    /// Leave out Terraform, so that no credentials are needed
+    /// Leave out Terraform, so that no credentials are needed. The provider still checks the values
     #[arg(long)]
     offline: bool,
     #[command(flatten)]
@@ -190,7 +190,13 @@ async fn report(
         format: args.output,
         downloads: args.download,
     };
+    // Otherwise, Terraform has already asked the provider.
+    let unchecked = match plans {
+        None => Box::pin(check_values(environment, region)).await?,
+        Some(_) => None,
+    };
     let mut preview = Box::pin(preview::gather(&request)).await?;
+    preview.notes.extend(unchecked);
     let checkout = Checkout {
         root,
         branch: BRANCH,

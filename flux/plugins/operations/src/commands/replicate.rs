@@ -8,6 +8,7 @@ use inferadb_terminal::output::print_warning;
 use serde::Serialize;
 
 use super::abort;
+use crate::clients::discovery;
 use crate::clients::git::Branch;
 use crate::clients::inventory::Fleet;
 use crate::database::Bucket;
@@ -58,7 +59,12 @@ struct Outcome<'a> {
 }
 
 pub(crate) async fn run(args: &ReplicateArgs) -> Result<Status> {
-    let fleet = Fleet::open(&args.common.repository)?.with_access(&args.common.access)?;
+    let fleet = discovery::fleet(
+        &args.common.repository,
+        &args.common.access,
+        Some(&args.environment),
+    )
+    .await?;
     let regions = Regions::open(&fleet, &args.environment).await?;
     let mut session = Session::new(
         &regions,
@@ -109,27 +115,17 @@ pub(crate) async fn run(args: &ReplicateArgs) -> Result<Status> {
             .filter(|it| it.restore.is_none())
             .and_then(|it| it.undo),
     })?;
-    // The branch can have changed during the copy. Unpinning the roles while Git names another
-    // active region would let Flux stop the services.
-    let region = &active.cluster.region;
-    let failover = format!("flux inferadb failover {} --to {region}", args.environment);
-    match branch_with_roles(&fleet, active).await {
-        Ok(Some(branch)) => {
-            for region in [active, standby] {
-                branch
-                    .hand_over(region, args.common.timeout)
-                    .await
-                    .map_err(resumable)?;
-            }
+    let branch = if active.cluster.is_in_git() {
+        match branch_with_roles(&fleet, active).await {
+            Some(branch) => Some(branch),
+            None => return Ok(Status::Success),
         }
-        Ok(None) => print_warning(&format!(
-            "Git does not name {region} as the active region. To correct that, run `{failover}`."
-        )),
-        Err(error) => print_warning(&format!(
-            "cannot check that Git names {region} as the active region: {}. When that is fixed, \
-             run `{failover}`.",
-            error.problem()
-        )),
+    } else {
+        None
+    };
+    for region in [active, standby] {
+        let release = region.release_role(branch.as_ref(), args.common.timeout);
+        release.await.map_err(resumable)?;
     }
     Ok(Status::Success)
 }
@@ -151,11 +147,29 @@ impl ReplicateArgs {
     }
 }
 
-/// Returns the branch that the clusters sync, if it names the same active region as the data.
-async fn branch_with_roles(fleet: &Fleet, active: &Region) -> Result<Option<Branch>> {
-    let branch = Branch::synced_by(fleet, active).await?;
-    let agrees = branch.deploys_as_active(&active.cluster).await?;
-    Ok(agrees.then_some(branch))
+/// Returns the branch that the clusters sync, or warns unless it names the same active region as
+/// the data. It can have changed during the copy, and Flux would then stop the services.
+async fn branch_with_roles(fleet: &Fleet, active: &Region) -> Option<Branch> {
+    let (environment, region) = (&active.cluster.environment, &active.cluster.region);
+    let failover = format!("flux inferadb failover {environment} --to {region}");
+    let branch: Result<Option<Branch>> = async {
+        let branch = Branch::synced_by(fleet, active).await?;
+        let agrees = branch.deploys_as_active(&active.cluster).await?;
+        Ok(agrees.then_some(branch))
+    }
+    .await;
+    match branch {
+        Ok(Some(branch)) => return Some(branch),
+        Ok(None) => print_warning(&format!(
+            "Git does not name {region} as the active region. To correct that, run `{failover}`."
+        )),
+        Err(error) => print_warning(&format!(
+            "cannot check that Git names {region} as the active region: {}. When that is fixed, \
+             run `{failover}`.",
+            error.problem()
+        )),
+    }
+    None
 }
 
 impl Report for Outcome<'_> {

@@ -5,7 +5,8 @@ use inferadb_environment::Environment;
 use inferadb_terminal::Status;
 use inferadb_terminal::error::Result;
 
-use crate::clients::inventory::{AccessArgs, ClusterArgs, Fleet, RepositoryArgs};
+use crate::clients::discovery;
+use crate::clients::inventory::{AccessArgs, ClusterArgs, RepositoryArgs};
 use crate::clients::process::blocking;
 use crate::health::smoke::{self, Target, TargetArgs};
 use crate::output::OutputArgs;
@@ -48,7 +49,12 @@ pub struct SmokeArgs {
 }
 
 pub(crate) async fn run(args: &SmokeArgs) -> Result<Status> {
-    let fleet = Fleet::open(&args.repository)?.with_access(&args.access)?;
+    let fleet = discovery::fleet(
+        &args.repository,
+        &args.access,
+        Some(&args.cluster.environment),
+    )
+    .await?;
     let cluster = args.cluster.find(&fleet)?;
     let step = Step::start(format!("Testing {}", cluster.name));
     let target = Target::with_apps(cluster, &args.target).await?;

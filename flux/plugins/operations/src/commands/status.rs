@@ -10,6 +10,7 @@ use inferadb_terminal::error::Result;
 use inferadb_terminal::output::escape_lines;
 use time::OffsetDateTime;
 
+use crate::clients::discovery;
 use crate::clients::inventory::{AccessArgs, Fleet, RepositoryArgs};
 use crate::clients::provider::Provider;
 use crate::health::status::{FleetStatus, Monitor, State, compare_copies, recovery_gaps};
@@ -67,7 +68,8 @@ pub struct StatusArgs {
 }
 
 pub(crate) async fn run(args: &StatusArgs) -> Result<Status> {
-    let fleet = Fleet::open(&args.repository)?.with_access(&args.access)?;
+    let fleet =
+        discovery::fleet(&args.repository, &args.access, args.environment.as_deref()).await?;
     let clusters = fleet.select(args.environment.as_deref())?;
     if let (Some(environment), Some(region)) = (&args.environment, &args.region) {
         fleet.region(environment, region)?;

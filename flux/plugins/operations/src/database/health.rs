@@ -4,12 +4,23 @@
 use std::time::Duration;
 
 use inferadb_agent_protocol::{HealthReport, PROGRAM};
+use inferadb_terminal::PAGES;
 use inferadb_terminal::error::{Error, Result};
 
 use super::containers::{NAMESPACE, STATUS};
+use crate::clients::inventory::Cluster;
 use crate::clients::kubernetes::{Kubernetes, kinds};
 
 const TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Returns the next step for a new database whose bucket has a backup.
+pub(crate) fn withheld_advice(cluster: &Cluster) -> String {
+    format!(
+        "Run `flux inferadb backup list {}`, and restore or abandon the last backup: \
+         {PAGES}/docs/runbooks/fdb-restore.md#restore-into-a-new-cluster",
+        cluster.arguments()
+    )
+}
 
 /// Returns the latest report. If the agent is too old to answer, or the user may not run programs
 /// in its pod, the report comes from the pod's log.

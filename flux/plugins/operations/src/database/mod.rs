@@ -26,7 +26,7 @@ pub(crate) use backups::{Backup, Backups};
 pub(crate) use bucket::Bucket;
 pub(crate) use client::Database;
 pub(crate) use guard::{Changes, Guard};
-pub(crate) use health::read_health;
+pub(crate) use health::{read_health, withheld_advice};
 pub(crate) use inferadb_agent_protocol::{BackupStatus, HealthReport, Key, MAX_BACKUP_LAG};
 pub(crate) use link::Link;
 pub(crate) use state::State;

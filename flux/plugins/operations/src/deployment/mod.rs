@@ -9,12 +9,14 @@ mod homes;
 pub(crate) mod kept_backups;
 mod plans;
 pub(crate) mod preview;
+mod provider_check;
 mod roots;
 mod workspace;
 
 use std::path::{Path, PathBuf};
 
 use clouds::digitalocean::StoredKey;
+use inferadb_environment::terraform::source_folders;
 use inferadb_environment::{Environment, EnvironmentError, Region, SHARED_FILES, Settings};
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::print_warning;
@@ -30,6 +32,7 @@ use crate::secrets::secret_store::SecretStore;
 pub(crate) use files::{lock_files, take_steps, write_changed};
 pub(crate) use homes::{HomePlan, KeyIssuer, Remainder};
 pub(crate) use plans::{AccountPlan, Planned, Plans, Purpose, RegionPlan};
+pub(crate) use provider_check::check_values;
 use workspace::Workspace;
 
 /// An environment that no other command of this checkout works on.
@@ -236,5 +239,20 @@ impl Deployment {
         paths.extend(folders.map(|folder| format!("{folder}/{name}")));
         paths.extend(generated.into_iter().map(|file| file.path));
         Ok(paths)
+    }
+
+    /// Returns the folders of the repository that Terraform reads, if Git has all their files.
+    pub(crate) async fn tracked_modules(&self) -> Result<Vec<String>> {
+        let (environment, root) = (self.environment.clone(), self.fleet.root.clone());
+        let modules = blocking(move || Ok(Vec::from_iter(source_folders(&environment, &root))));
+        let modules = modules.await?;
+        self.checkout().check_tracked(self.name(), &modules).await?;
+        Ok(modules)
+    }
+
+    /// Fails unless a commit has exactly the files that decide what is deployed.
+    pub(crate) async fn check_pushed(&self, commit: &str) -> Result<()> {
+        let modules = self.tracked_modules().await?;
+        self.checkout().check_pushed(commit, &modules, &[]).await
     }
 }

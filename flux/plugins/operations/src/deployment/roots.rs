@@ -1,7 +1,7 @@
 //! The Terraform root modules of an environment.
 
 use inferadb_environment::Release;
-use inferadb_environment::terraform::region_backend;
+use inferadb_environment::terraform::{BACKEND_OVERRIDE, region_backend};
 use inferadb_terminal::error::{Error, Result};
 
 use super::{Deployment, homes};
@@ -23,9 +23,11 @@ impl Deployment {
         let region = self.region(cluster)?;
         let folder = self.environment.region_folder(region);
         let root = self.root(&folder, self.environment.release(region), &cluster.name)?;
+        // The options and the credentials of the generated backend would break another one.
+        let has_own_backend = root.folder().join(BACKEND_OVERRIDE).exists();
         Ok(match region_backend(&self.environment, region) {
-            Some(backend) => homes::with_backend(root, backend, self),
-            None => root,
+            Some(backend) if !has_own_backend => homes::with_backend(root, backend, self),
+            _ => root,
         })
     }
 

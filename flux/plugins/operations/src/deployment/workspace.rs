@@ -1,13 +1,17 @@
 //! The folder `.inferadb/ENVIRONMENT`, which Git ignores: plans, journals, and the state of an
 //! account until its bucket exists.
 
+use std::ffi::OsStr;
 use std::fs::{self, DirBuilder, File, TryLockError};
-use std::os::unix::fs::DirBuilderExt as _;
+use std::io;
+use std::os::unix::fs::{DirBuilderExt as _, symlink};
 use std::path::{Path, PathBuf};
 
 use inferadb_terminal::error::{Error, Result};
 
 use crate::clients::process::blocking;
+
+const FOLDER: &str = ".inferadb";
 
 /// The folder of one environment. Only its owner can read it, and only one command uses it at a
 /// time.
@@ -19,7 +23,7 @@ pub(crate) struct Workspace {
 
 impl Workspace {
     pub(super) fn lock(root: &Path, environment: &str) -> Result<Self> {
-        let path = root.join(".inferadb").join(environment);
+        let path = root.join(FOLDER).join(environment);
         let failed = |error| Error::file("write", &path, error);
         DirBuilder::new()
             .recursive(true)
@@ -59,21 +63,18 @@ impl Workspace {
         self.path.join("local").join(folder.trim_prefix(&self.root))
     }
 
-    /// Copies a root module and what it reads, without the backend, whose bucket does not exist
-    /// yet. States in the copy stay.
+    /// Copies a root module without its backend, whose bucket does not exist yet. The copy consists
+    /// of links, also to all that surrounds the module, so each relative path leads to the same
+    /// file. States in the copy stay.
     pub(crate) async fn copy_without_backends(&self, module: &Path) -> Result<()> {
-        let shared =
-            ["patches", "terraform/modules", "terraform/talos"].map(|it| self.root.join(it));
-        for from in shared.into_iter().chain([module.to_owned()]) {
-            let to = self.in_copy(&from);
-            if tokio::fs::try_exists(&from).await.unwrap_or(true) {
-                blocking(move || {
-                    mirror(&from, &to).map_err(|error| Error::file("copy", &from, error))
-                })
-                .await?;
-            }
-        }
-        Ok(())
+        let (root, copy) = (self.root.clone(), self.in_copy(&self.root));
+        let module = module.to_owned();
+        blocking(move || {
+            link_surroundings(&root, &copy, module.trim_prefix(&root))
+                .and_then(|target| link_module(&module, &target))
+                .map_err(|error| Error::file("copy", &module, error))
+        })
+        .await
     }
 
     /// Deletes the copy, once its state is in the bucket.
@@ -97,25 +98,49 @@ fn delete_temporary_files(folder: &Path) {
     }
 }
 
-fn mirror(from: &Path, to: &Path) -> std::io::Result<()> {
-    let is_local = |name: &std::ffi::OsStr| {
+/// Creates the folders on the way to a module, with a link to each of their other entries. Returns
+/// the module's folder in the copy.
+fn link_surroundings(root: &Path, copy: &Path, module: &Path) -> io::Result<PathBuf> {
+    let (mut from, mut to) = (root.to_owned(), copy.to_owned());
+    fs::create_dir_all(&to)?;
+    for part in module {
+        for entry in fs::read_dir(&from)? {
+            let name = entry?.file_name();
+            let link = to.join(&name);
+            if name != FOLDER && name != ".git" && link.symlink_metadata().is_err() {
+                symlink(from.join(name), link)?;
+            }
+        }
+        from.push(part);
+        to.push(part);
+        // Terraform would write through a link, into the user's own folder.
+        if to.is_symlink() {
+            fs::remove_file(&to)?;
+        }
+        fs::create_dir_all(&to)?;
+    }
+    Ok(to)
+}
+
+fn link_module(from: &Path, to: &Path) -> io::Result<()> {
+    let is_local = |name: &OsStr| {
         let name = name.to_string_lossy();
         matches!(&*name, "backend.tf" | ".terraform" | "terraform.d") || name.contains(".tfstate")
     };
-    fs::create_dir_all(to)?;
     for entry in fs::read_dir(to)? {
         let entry = entry?;
-        if entry.file_type()?.is_file() && !is_local(&entry.file_name()) {
+        if !entry.file_type()?.is_dir() && !is_local(&entry.file_name()) {
             fs::remove_file(entry.path())?;
         }
     }
     for entry in fs::read_dir(from)? {
-        let entry = entry?;
-        let target = to.join(entry.file_name());
-        match entry.file_type()? {
-            _ if is_local(&entry.file_name()) => {}
-            kind if kind.is_dir() => mirror(&entry.path(), &target)?,
-            _ => drop(fs::copy(entry.path(), target)?),
+        let name = entry?.file_name();
+        let (source, target) = (from.join(&name), to.join(&name));
+        if name == ".terraform.lock.hcl" {
+            // `terraform init` changes it.
+            fs::copy(source, target)?;
+        } else if !is_local(&name) && !target.exists() {
+            symlink(source, target)?;
         }
     }
     Ok(())

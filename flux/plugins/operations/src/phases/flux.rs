@@ -49,7 +49,9 @@ pub(super) async fn age_key(run: &Run<'_>) -> Result<Option<Secret>> {
 pub(super) fn check_synced_path(run: &Run<'_>, cluster: &Cluster, running: &Object) -> Result<()> {
     let synced = running.text("/spec/sync/path").unwrap_or_default();
     if running.0["spec"]["sync"].is_null()
-        || run.deployment.fleet.root.join(synced) == cluster.folder
+        || cluster
+            .folder()
+            .is_ok_and(|it| run.deployment.fleet.root.join(synced) == it)
     {
         return Ok(());
     }

@@ -33,13 +33,13 @@ pub(super) async fn of_release(
 
 /// Returns the `FluxInstance` in the working tree.
 pub(super) async fn instance(cluster: &Cluster) -> Result<Object> {
-    read_object(&cluster.folder.join("flux-system/flux-instance.yaml")).await
+    read_object(&cluster.folder()?.join("flux-system/flux-instance.yaml")).await
 }
 
 /// Returns the ConfigMap `cluster-settings` as Flux will build it from the working tree.
 pub(super) async fn settings(cluster: &Cluster) -> Result<Object> {
-    let mut settings = read_object(&cluster.folder.join(CLUSTER_SETTINGS)).await?;
-    let role = read_object(&role_settings_file(&cluster.folder)).await?;
+    let mut settings = read_object(&cluster.folder()?.join(CLUSTER_SETTINGS)).await?;
+    let role = read_object(&role_settings_file(cluster.folder()?)).await?;
     let data = settings.0.get_mut("data").and_then(|it| it.as_object_mut());
     if let (Some(data), Some(of_role)) = (data, role.0["data"].as_object()) {
         data.extend(of_role.clone());

@@ -14,6 +14,23 @@ use crate::clients::kubernetes::kinds;
 use crate::deployment::write_changed;
 use crate::output::progress::Step;
 
+impl Region {
+    /// Ends the pin of the role. `branch` has the roles, unless they are only in the clusters.
+    pub(crate) async fn release_role(
+        &self,
+        branch: Option<&Branch>,
+        timeout: Duration,
+    ) -> Result<()> {
+        if !self.assignment().await?.is_pinned {
+            return Ok(());
+        }
+        match branch {
+            Some(branch) => branch.hand_over(self, timeout).await,
+            None => self.unpin().await,
+        }
+    }
+}
+
 impl Branch {
     /// Fetches the branch that a running cluster syncs. Fails if its active region is not in the
     /// checkout: no command has read that database, so none may take its role.
@@ -79,10 +96,7 @@ impl Branch {
 
     /// Unpins the role of a cluster once Flux has applied this commit or a later one. Any earlier,
     /// Flux would restore the old role.
-    pub(crate) async fn hand_over(&self, region: &Region, timeout: Duration) -> Result<()> {
-        if !region.assignment().await?.is_pinned {
-            return Ok(());
-        }
+    async fn hand_over(&self, region: &Region, timeout: Duration) -> Result<()> {
         let step = Step::start(format!("Waiting for Flux in {}", region.name()));
         region.reconcile(kinds::GIT_REPOSITORY).await?;
         let missing = format!("it has not applied {} of `origin`", self.name);

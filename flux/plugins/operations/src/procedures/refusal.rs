@@ -99,12 +99,14 @@ impl Wording<'_> {
                 self.stamps()
             ),
             Reason::UnknownRegion(name) => format!(
-                "the databases name the region {name}, which this checkout does not have. It may \
-                 have the newest data"
+                "the databases name the region {name}, which {} does not have. It may have the \
+                 newest data",
+                self.regions.origin()
             ),
             Reason::FollowsUnknownRegion(name) => format!(
-                "{} is the standby of a region that this checkout does not have",
-                title(name)
+                "{} is the standby of a region that {} does not have",
+                title(name),
+                self.regions.origin()
             ),
             Reason::NoStandbyChosen if self.snapshot.readings.len() > 2 => {
                 "several regions could become the standby".to_owned()
@@ -160,6 +162,11 @@ impl Wording<'_> {
                  {PAGES}/docs/runbooks/region-failover.md.",
                 self.regions.title(*name)
             ),
+            Advice::Pull if !self.regions.is_in_git => {
+                "Add that region to `regions` of the module `platform`, and apply. If it runs, it \
+                 is enough to run `flux inferadb kubeconfig CLUSTER_ID` for it."
+                    .to_owned()
+            }
             Advice::Pull => "Run `git pull`. If that region was removed, restore its folder in \
                              `flux/clusters` from Git's history."
                 .to_owned(),

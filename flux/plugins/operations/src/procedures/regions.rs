@@ -27,6 +27,8 @@ const GLANCE: Duration = Duration::from_secs(3);
 pub(crate) struct Regions {
     pub(super) environment: String,
     pub(super) repository: PathBuf,
+    /// Whether the regions are known from a checkout, and not from the clusters.
+    pub(super) is_in_git: bool,
     sites: BTreeMap<Name, Site>,
     /// The further clusters of the checkout, which have no database.
     absent: BTreeMap<Name, Site>,
@@ -102,10 +104,20 @@ impl Regions {
         Ok(Self {
             environment: environment.to_owned(),
             repository: fleet.root.clone(),
+            is_in_git: sites.values().all(|site| site.cluster.is_in_git()),
             sites,
             absent,
             is_link_silent: Cell::new(false),
         })
+    }
+
+    /// Returns what has named the regions, for messages.
+    pub(super) const fn origin(&self) -> &'static str {
+        if self.is_in_git {
+            "this checkout"
+        } else {
+            "the clusters' description"
+        }
     }
 
     pub(crate) fn name_of(cluster: &Cluster) -> Result<Name> {

@@ -1,22 +1,21 @@
 //! The role of a running cluster.
 //!
-//! Git decides it. But a failover must not wait for a review or for the Git server, and a drill
+//! Git decides it, or for a cluster of the module `platform`, the ConfigMap `cluster-state`. A
+//! failover must not wait for a review, for the Git server or for Flux' other layers, and a drill
 //! must not push. So they *pin* the role: they change the objects that depend on it, and tell
-//! Flux to leave those alone until Git agrees. Each pin leaves the stamp of the active data, so that
-//! a command that has paused cannot undo the roles of a later one.
+//! Flux to leave those alone until its source agrees. Each pin leaves the stamp of the active data,
+//! so that a command that has paused cannot undo the roles of a later one.
 
 use inferadb_environment::{ABSENT_IN, DATABASE_CLIENT_LABEL};
 use inferadb_terminal::error::{Error, ErrorKind, Result};
 use serde_json::{Value as Json, json};
 
 use super::region::Region;
-use crate::clients::inventory::{Cluster, Role};
+use crate::clients::inventory::{Cluster, PINNED_FOR, Role, SETTINGS};
 use crate::clients::kubernetes::{Kind, Kubernetes, Object, kinds};
 
 const FLUX: &str = "flux-system";
-const SETTINGS: &str = "cluster-settings";
 const RECONCILE: &str = "kustomize.toolkit.fluxcd.io/reconcile";
-const PINNED_FOR: &str = "inferadb.com/pinned-for";
 /// Flux updates the status of a Kustomization several times in each run.
 const MAX_CONFLICTS: u32 = 10;
 
@@ -99,7 +98,7 @@ pub(crate) async fn check_role(cluster: &Cluster) -> Result<()> {
 
 impl Region {
     pub(crate) async fn assignment(&self) -> Result<Assignment> {
-        let settings = self.flux_object(kinds::CONFIG_MAP, SETTINGS).await?;
+        let settings = self.role_settings().await?;
         self.known_pin
             .borrow_mut()
             .get_or_insert_with(|| pinned_for(&settings).to_owned());
@@ -113,14 +112,19 @@ impl Region {
         })
     }
 
+    async fn role_settings(&self) -> Result<Object> {
+        let name = self.cluster.role_config_map();
+        self.flux_object(kinds::CONFIG_MAP, name).await
+    }
+
     /// Whether all Kustomizations have this role. A killed command can have changed only the
-    /// settings.
+    /// settings, and a run of Flux that had already begun can have overwritten a pin.
     pub(super) async fn is_applied(&self, role: Role) -> Result<bool> {
         for layer in self.layers().await? {
             let fields = fields_with(&layer, role).map_err(|error| error.context(self.name()))?;
-            if fields
-                .iter()
-                .any(|(key, value)| layer.0["spec"][key] != *value)
+            let spec = &layer.0["spec"];
+            if fields.iter().any(|(key, value)| spec[key] != *value)
+                || (is_pinned(&layer) && !spec["dependsOn"].is_null())
             {
                 return Ok(false);
             }
@@ -149,9 +153,17 @@ impl Region {
     pub(super) async fn pin(&self, pin: &Pin<'_>) -> Result<()> {
         // The settings come first, or new DR agents would start with the old active region's
         // address.
-        let data = json!({ "DATABASE_ROLE": pin.role, "ACTIVE_REGION_DNS": pin.active_dns });
-        let settings = |_: &Object| Ok(json!({ "data": data }));
-        self.set_pin(kinds::CONFIG_MAP, SETTINGS, Some(pin), settings)
+        let settings = |current: &Object| {
+            let mut data =
+                json!({ "DATABASE_ROLE": pin.role, "ACTIVE_REGION_DNS": pin.active_dns });
+            // A standby has verified its images. In Git, the commit of the roles keeps that list.
+            if !self.cluster.is_in_git() && current.text("/data/DATABASE_ROLE") == Some("standby") {
+                data["HELD_IMAGES"] = json!(self.cluster.verified_images().join(","));
+            }
+            Ok(json!({ "data": data }))
+        };
+        let name = self.cluster.role_config_map();
+        self.set_pin(kinds::CONFIG_MAP, name, Some(pin), settings)
             .await?;
         self.known_pin.replace(Some(pin.stamp.clone()));
         let spec = |layer: &Object| {
@@ -185,10 +197,10 @@ impl Region {
         let mut conflicts = 0;
         loop {
             let object = self.flux_object(kind, name).await?;
-            if name == SETTINGS {
+            if name == self.cluster.role_config_map() {
                 self.check_pin(&object, pin)?;
             } else {
-                self.check_pin(&self.flux_object(kinds::CONFIG_MAP, SETTINGS).await?, pin)?;
+                self.check_pin(&self.role_settings().await?, pin)?;
             }
             let mut patch = fields(&object)?;
             patch["metadata"] = json!({
@@ -233,7 +245,7 @@ impl Region {
         ))
     }
 
-    /// Lets Git decide again. The settings come last, because they say whether the role is pinned.
+    /// Lets Flux apply them again. The settings come last, because they say whether the role is pinned.
     /// Otherwise, a kill in between would leave pinned Kustomizations that no later run notices.
     pub(crate) async fn unpin(&self) -> Result<()> {
         let nothing = |_: &Object| Ok(json!({}));
@@ -241,8 +253,8 @@ impl Region {
             self.set_pin(kinds::KUSTOMIZATION, layer.name(), None, nothing)
                 .await?;
         }
-        self.set_pin(kinds::CONFIG_MAP, SETTINGS, None, nothing)
-            .await?;
+        let name = self.cluster.role_config_map();
+        self.set_pin(kinds::CONFIG_MAP, name, None, nothing).await?;
         self.reconcile(kinds::KUSTOMIZATION).await
     }
 
@@ -274,7 +286,11 @@ impl Region {
 
     async fn flux_object(&self, kind: Kind, name: &str) -> Result<Object> {
         self.api.get(kind, Some(FLUX), name).await?.ok_or_else(|| {
-            Error::new(format!("{} has no {} `{name}`", self.name(), kind.name)).next(format!(
+            let error = Error::new(format!("{} has no {} `{name}`", self.name(), kind.name));
+            if !self.cluster.is_in_git() {
+                return error.next("Run `terraform apply` for that region.");
+            }
+            error.next(format!(
                 "Run `flux inferadb bootstrap {} {}`.",
                 self.cluster.environment, self.cluster.region
             ))

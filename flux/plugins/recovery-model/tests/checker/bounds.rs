@@ -1,19 +1,30 @@
 //! No rule is broken within these bounds.
 
-use inferadb_recovery_model::{Bounds, Bug, check, check_drill};
+use inferadb_recovery_model::{Bounds, Bug, World, check, check_drill};
 
 use crate::starts::{
     overtaken_restore, promoted_third_region, rebuilt_beside_a_lost_standby, starts,
 };
 
 fn holds(sites: usize, commands: u8, disturbances: u8) {
+    holds_from(World::new(sites), commands, disturbances);
+}
+
+fn holds_without_git(sites: usize, commands: u8, disturbances: u8) {
+    let mut new = World::new(sites);
+    new.has_roles_in_clusters = true;
+    holds_from(new, commands, disturbances);
+}
+
+fn holds_from(new: World, commands: u8, disturbances: u8) {
+    let sites = new.sites.len();
     let bounds = Bounds {
         commands,
         disturbances,
     };
     let mut states = 0;
     let mut failures = Vec::new();
-    for (title, world) in starts(sites) {
+    for (title, world) in starts(new) {
         match check(&world, bounds, Bug::None) {
             Ok(count) => states += count,
             Err(counterexample) => failures.push(format!("From {title}:\n{counterexample}")),
@@ -31,6 +42,19 @@ fn two_regions_with_two_commands_and_a_disturbance() {
 #[test]
 fn three_regions_with_a_command_and_a_disturbance() {
     holds(3, 1, 1);
+}
+
+#[test]
+fn two_regions_with_their_roles_in_the_clusters() {
+    holds_without_git(2, 1, 1);
+}
+
+#[test]
+#[ignore = "slow"]
+fn more_commands_and_regions_with_their_roles_in_the_clusters() {
+    holds_without_git(2, 2, 1);
+    holds_without_git(2, 1, 2);
+    holds_without_git(3, 1, 1);
 }
 
 #[test]

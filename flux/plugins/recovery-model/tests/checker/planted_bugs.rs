@@ -12,7 +12,7 @@ use crate::starts::{
 };
 
 fn start(sites: usize, title: &str) -> World {
-    let mut all = starts(sites).into_iter();
+    let mut all = starts(World::new(sites)).into_iter();
     all.find(|(own, _)| *own == title).unwrap().1
 }
 
@@ -61,7 +61,7 @@ fn a_replication_that_trusts_a_rebuilt_region() {
 
 #[test]
 fn transactions_without_guards() {
-    let (_, world) = starts(2).pop().unwrap();
+    let (_, world) = starts(World::new(2)).pop().unwrap();
     let bounds = Bounds {
         commands: 2,
         disturbances: 1,

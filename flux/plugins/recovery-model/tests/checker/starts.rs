@@ -20,13 +20,17 @@ fn after(world: &World, event: Event) -> World {
 }
 
 fn healthy(sites: usize) -> World {
-    (1..sites).fold(World::new(sites), |world, site| {
+    replicated(World::new(sites))
+}
+
+fn replicated(new: World) -> World {
+    (1..new.sites.len()).fold(new, |world, site| {
         after_command(&world, &Request::replicate(name(site)))
     })
 }
 
-pub(crate) fn starts(sites: usize) -> Vec<(&'static str, World)> {
-    let healthy = healthy(sites);
+pub(crate) fn starts(new: World) -> Vec<(&'static str, World)> {
+    let healthy = replicated(new.clone());
     let mut deleted = healthy.clone();
     deleted.delete(0);
     let cut = after(&healthy, Event::CutLink);
@@ -34,7 +38,7 @@ pub(crate) fn starts(sites: usize) -> Vec<(&'static str, World)> {
     let promoted = after_command(&lost, &Request::failover(name(1), Method::Best));
     let returned = after(&after(&promoted, Event::RepairLink), Event::Return(0));
     vec![
-        ("new regions", World::new(sites)),
+        ("new regions", new),
         ("a deleted active region", deleted),
         (
             "a rebuilt active region",

@@ -51,6 +51,8 @@ pub struct Pulse<'a> {
     pub heard: &'a [Stamp],
     /// The time since a standby last confirmed that it is locked, if any has.
     pub standby_silence: Option<Duration>,
+    /// Whether the database began empty, and its bucket is not known to be without other data.
+    pub may_hide_backup: bool,
 }
 
 /// What a heartbeat does.
@@ -73,8 +75,10 @@ pub enum Beat {
     /// Whoever unlocks the database decides that it is the active one, so it need not wait for its
     /// earlier standbys.
     StandBy,
-    /// Lets clients use the database.
+    /// Lets clients use the database, unless it is withheld.
     Serve {
+        /// Whether the gate must stay closed, because the database is new and may hide a backup.
+        is_withheld: bool,
         /// Whether it has no standby, or one has recently confirmed that it is locked.
         is_confirmed: bool,
         /// Whether it commits a heartbeat with the current time.
@@ -95,6 +99,10 @@ impl Beat {
     /// A database whose data is being replaced, or waits for a promotion, takes no part in that
     /// exchange. For example, a backup that was restored into sfo1 has the highest counter but old
     /// commits, and must not fence nyc1.
+    ///
+    /// A new database is withheld while its bucket may have the backup of other data. For example,
+    /// an apply creates the only region again. Clients would get answers from an empty database, and
+    /// the restore would later delete what they have written.
     pub fn decide(keys: &Keys, pulse: &Pulse<'_>) -> Self {
         let is_idle = keys.activity == Activity::Idle;
         let is_writable = is_idle && !keys.is_locked;
@@ -127,6 +135,7 @@ impl Beat {
         }
         let silence = pulse.standby_silence;
         Self::Serve {
+            is_withheld: pulse.may_hide_backup && !keys.stamp.is_some_and(Stamp::is_established),
             is_confirmed: silence.is_none_or(|silence| silence <= MAX_STANDBY_SILENCE),
             commits: is_idle,
         }
@@ -136,9 +145,13 @@ impl Beat {
     pub fn availability(self) -> Option<Availability> {
         match self {
             Self::Initialize { .. } => None,
-            Self::Withdraw | Self::Fence(_) | Self::StayFenced | Self::StandBy => {
-                Some(Availability::Locked)
-            }
+            Self::Withdraw
+            | Self::Fence(_)
+            | Self::StayFenced
+            | Self::StandBy
+            | Self::Serve {
+                is_withheld: true, ..
+            } => Some(Availability::Locked),
             Self::Serve { is_confirmed, .. } if is_confirmed => Some(Availability::Available),
             Self::Serve { .. } => Some(Availability::Unconfirmed),
         }
@@ -191,11 +204,13 @@ mod tests {
             has_secret: true,
             heard: &[],
             standby_silence: None,
+            may_hide_backup: false,
         }
     }
 
     fn serve(is_confirmed: bool, commits: bool) -> Beat {
         Beat::Serve {
+            is_withheld: false,
             is_confirmed,
             commits,
         }

@@ -2,6 +2,7 @@
 
 mod account;
 mod cluster;
+mod configs;
 mod home;
 mod imports;
 mod kept_backups;
@@ -52,6 +53,9 @@ async fn answer(connectors: Connectors, message: &Message) -> Result<Reply, Diag
     let provider = &provider_data(connectors)?;
     Ok(match message {
         Message::General((), GeneralRequest::CheckVersion(it)) => it.reply(()),
+        Message::General((), GeneralRequest::CheckConfigs(it)) => {
+            it.reply(Box::pin(configs::check(connectors, it)).await?)
+        }
         Message::General((), GeneralRequest::FindImportId(it)) => {
             it.reply(imports::find_id(provider, &it.resource).await?)
         }

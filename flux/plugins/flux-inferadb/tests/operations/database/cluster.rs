@@ -8,9 +8,11 @@ use std::sync::{Mutex, OnceLock};
 
 use serde_json::{Value, json};
 
+use super::platform;
 use crate::fake_api::{FakeApi, Refusal};
 
 pub(super) const SETTINGS: &str = "/api/v1/namespaces/flux-system/configmaps/cluster-settings";
+pub(super) const STATE: &str = "/api/v1/namespaces/flux-system/configmaps/cluster-state";
 const KUSTOMIZATIONS: &str =
     "/apis/kustomize.toolkit.fluxcd.io/v1/namespaces/flux-system/kustomizations";
 const SOURCE: &str =
@@ -29,7 +31,8 @@ pub(super) trait Backend: Send + Sync {
 
 pub(super) struct Cluster {
     pub(super) name: String,
-    origin: PathBuf,
+    /// The repository with its role. A cluster of the module `platform` has none.
+    origin: Option<PathBuf>,
     /// The objects with the role in the commit that Flux has fetched, each with its path.
     fetched: Mutex<Vec<(String, Value)>>,
     /// By path.
@@ -39,7 +42,7 @@ pub(super) struct Cluster {
 }
 
 impl Cluster {
-    pub(super) fn new(name: &str, origin: PathBuf) -> Self {
+    pub(super) fn new(name: &str, origin: Option<PathBuf>) -> Self {
         let (objects, backend, is_down) = Default::default();
         let cluster = Self {
             name: name.to_owned(),
@@ -73,6 +76,11 @@ impl Cluster {
             "/api/v1/persistentvolumes/storage",
             &json!({ "spec": { "claimRef": { "namespace": "inferadb" } } }),
         );
+        if cluster.origin.is_none() {
+            let [settings, state] = platform::config_maps(name.rsplit('-').next().unwrap());
+            cluster.put(SETTINGS, &settings);
+            cluster.put(STATE, &state);
+        }
         cluster.fetch();
         cluster
     }
@@ -115,10 +123,10 @@ impl Cluster {
     }
 
     pub(super) fn setting(&self, name: &str) -> String {
-        self.objects.lock().unwrap()[SETTINGS]["data"][name]
-            .as_str()
-            .unwrap()
-            .to_owned()
+        let objects = self.objects.lock().unwrap();
+        let mut config_maps = [STATE, SETTINGS].into_iter();
+        let value = config_maps.find_map(|path| objects.get(path)?["data"][name].as_str());
+        value.unwrap().to_owned()
     }
 
     /// Whether the Kustomization `database` or `apps` has the role `active`.
@@ -148,6 +156,9 @@ impl Cluster {
     /// Fetches and applies the branch. Like Flux between its intervals, nothing else notices a
     /// push.
     pub(super) fn fetch(&self) {
+        if self.origin.is_none() {
+            return self.apply();
+        }
         let commit = self.git(&["rev-parse", "main"]);
         let commit = commit.trim();
         let documents = |file: &str| -> Vec<Value> {
@@ -174,15 +185,19 @@ impl Cluster {
     }
 
     fn apply(&self) {
-        let commit = self.get(SOURCE).unwrap()["status"]["commit"]
-            .as_str()
-            .unwrap()
-            .to_owned();
+        let commit = self.get(SOURCE).unwrap()["status"]["commit"].take();
+        let commit = commit.as_str().unwrap_or("0");
         let root = json!({
             "metadata": { "name": "flux-system" },
             "status": { "lastAppliedRevision": format!("refs/heads/main@sha1:{commit}") },
         });
         let mut objects = self.fetched.lock().unwrap().clone();
+        if self.origin.is_none() {
+            for layer in platform::layers(&self.setting("DATABASE_ROLE")) {
+                let name = layer["metadata"]["name"].as_str().unwrap();
+                objects.push((format!("{KUSTOMIZATIONS}/{name}"), layer));
+            }
+        }
         objects.push((format!("{KUSTOMIZATIONS}/flux-system"), root));
         for (path, object) in objects {
             if !self.get(&path).as_ref().is_some_and(is_pinned) {
@@ -195,7 +210,7 @@ impl Cluster {
         String::from_utf8(
             Command::new("git")
                 .args(arguments)
-                .current_dir(&self.origin)
+                .current_dir(self.origin.as_ref().unwrap())
                 .output()
                 .unwrap()
                 .stdout,

@@ -4,13 +4,14 @@ use std::path::PathBuf;
 use std::process::Command;
 use std::sync::Arc;
 
+use serde_json::json;
 use stand_in::Services;
 use test_support::repository;
 
 use super::cluster::Cluster;
 use crate::fake_api;
 use crate::question::Question;
-use crate::workspace::{ACCEPT_BUGS, PUBLIC_NAME, Workspace};
+use crate::workspace::{ACCEPT_BUGS, ADMIN_TOKEN, PUBLIC_NAME, Workspace};
 
 pub(super) const REGIONS: [&str; 3] = ["nyc1", "sfo1", "lon1"];
 
@@ -107,6 +108,36 @@ impl Fork {
         Self::push(workspace, "prod", 2)
     }
 
+    /// Returns two regions of the module `platform`, and no repository. The user's kubeconfig has a
+    /// context for each of these sites.
+    pub(super) fn of_module(sites: &[usize]) -> Self {
+        let workspace = Workspace::new();
+        let services = Services::start(PUBLIC_NAME, "nyc1");
+        workspace.write("ca.crt", services.ca_certificate());
+        let mut clusters = Vec::new();
+        let (mut servers, mut contexts) = (Vec::new(), Vec::new());
+        for (site, region) in REGIONS[..2].iter().enumerate() {
+            let name = format!("production-{region}");
+            let cluster = Arc::new(Cluster::new(&name, None));
+            let server = fake_api::serve(cluster.clone());
+            workspace.add_credentials(&name, &server, "");
+            if sites.contains(&site) {
+                servers.push(json!({ "name": name, "cluster": { "server": server } }));
+                let context = json!({ "cluster": name, "user": "admin" });
+                contexts.push(json!({ "name": format!("admin@{name}"), "context": context }));
+            }
+            clusters.push(cluster);
+        }
+        let users = json!([{ "name": "admin", "user": { "token": ADMIN_TOKEN } }]);
+        let kubeconfig = json!({ "clusters": servers, "users": users, "contexts": contexts });
+        workspace.write("home/.kube/config", &kubeconfig.to_string());
+        Self {
+            workspace,
+            clusters,
+            services,
+        }
+    }
+
     fn push(workspace: Workspace, prefix: &str, regions: usize) -> Self {
         let services = Services::start(PUBLIC_NAME, "nyc1");
         workspace.write("ca.crt", services.ca_certificate());
@@ -114,7 +145,7 @@ impl Fork {
         let clusters = REGIONS[..regions].iter().map(|region| {
             Arc::new(Cluster::new(
                 &format!("{prefix}-{region}"),
-                workspace.path("home/fork.git"),
+                Some(workspace.path("home/fork.git")),
             ))
         });
         let clusters: Vec<_> = clusters.collect();

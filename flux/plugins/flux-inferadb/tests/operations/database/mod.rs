@@ -6,6 +6,7 @@
 
 mod cluster;
 mod fork;
+mod platform;
 mod simulated;
 mod staging;
 mod with_foundationdb;

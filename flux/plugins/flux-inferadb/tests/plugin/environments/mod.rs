@@ -22,6 +22,7 @@ mod origins;
 mod own_apps;
 mod pinned_tags;
 mod platform_example;
+mod refused_values;
 mod regions;
 mod releases;
 mod runbooks;

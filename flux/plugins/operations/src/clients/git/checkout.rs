@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use inferadb_environment::terraform::{EXTENSIONS, REPAIR_OVERRIDE};
 use inferadb_terminal::error::{Error, Result};
 
 use super::command::{committing, git, including, output};
@@ -30,15 +31,27 @@ pub(crate) struct Checkout<'a> {
 
 impl Checkout<'_> {
     /// Fails if a file that decides what is deployed differs from the branch's commit, unless it
-    /// matches a pathspec of `except`.
-    pub(crate) async fn check_pushed(self, commit: &str, except: &[String]) -> Result<()> {
+    /// matches a pathspec of `except`. `modules` are the folders that Terraform reads.
+    pub(crate) async fn check_pushed(
+        self,
+        commit: &str,
+        modules: &[String],
+        except: &[String],
+    ) -> Result<()> {
         let branch = self.branch;
         if !self.succeeds("cat-file", &["-e", commit]).await {
             return Err(self.behind());
         }
         let list = |command: Program| {
+            let modules = modules.iter().map(|path| format!(":(literal){path}/"));
             let excluded = except.iter().map(|path| format!(":!{path}"));
-            output(command.arg("--").args(DEPLOYED).args(excluded))
+            output(
+                command
+                    .arg("--")
+                    .args(DEPLOYED)
+                    .args(modules)
+                    .args(excluded),
+            )
         };
         let changed = list(
             self.git("diff")
@@ -64,6 +77,31 @@ impl Checkout<'_> {
         .next(format!(
             "Commit and push your changes to `{branch}`, or run `git pull`."
         )))
+    }
+
+    /// Fails if Git ignores a file that Terraform reads. Other clones would lack it, and their plans
+    /// would delete what it has added. Files of variables can have secrets, and stay out of Git.
+    pub(crate) async fn check_tracked(self, environment: &str, modules: &[String]) -> Result<()> {
+        let in_modules = (modules.iter())
+            .flat_map(|folder| EXTENSIONS.map(|end| format!(":(glob){folder}/*{end}")));
+        let patches = ["yaml", "yml"].map(|end| format!(":(glob)patches/{environment}/**/*.{end}"));
+        let options = ["--others", "--ignored", "--exclude-standard", "--"];
+        let ignored = self.git("ls-files").args(options);
+        let ignored = output(ignored.args(in_modules).args(patches)).await?;
+        // Terraform skips hidden files, and the plugin deletes that of a killed repair.
+        let is_read = |path: &&str| {
+            let name = path.rsplit('/').next().unwrap_or_default();
+            name != REPAIR_OVERRIDE.0 && (!name.starts_with('.') || path.starts_with("patches/"))
+        };
+        let Some(file) = ignored.lines().find(is_read) else {
+            return Ok(());
+        };
+        Err(
+            Error::new(format!("Terraform reads `{file}`, but Git ignores it")).next(
+                "Other clones would undo what it changes. Delete it, or add it with `git add \
+                 --force`, commit and push.",
+            ),
+        )
     }
 
     /// Whether the working tree is known to have exactly the files of a revision.

@@ -25,7 +25,7 @@ const CHECKED_OUT: [&str; 10] = [
 ];
 
 pub(crate) struct Draft {
-    root: PathBuf,
+    pub(crate) root: PathBuf,
     /// An index, and its files in `tree`.
     folder: TempDir,
 }

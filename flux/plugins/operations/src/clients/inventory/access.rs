@@ -1,6 +1,6 @@
 //! The option `--kubeconfig`: which context of which file belongs to a cluster.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use base64::Engine as _;
@@ -36,6 +36,41 @@ impl KubeconfigContext {
 }
 
 impl AccessArgs {
+    /// Returns the contexts that can lead to a cluster of an environment, or else the current ones.
+    /// Without `--kubeconfig`, they are in the files that kubectl reads.
+    pub(crate) fn candidates(&self, environment: Option<&str>) -> Result<Vec<KubeconfigContext>> {
+        let mut files = Vec::new();
+        for argument in &self.kubeconfig {
+            let named = argument.split_once('=');
+            let named = named.filter(|_| !Path::new(argument).exists());
+            let file = PathBuf::from(named.map_or(argument.as_str(), |(_, file)| file));
+            files.push((read(&file)?, file, named.is_some()));
+        }
+        if files.is_empty() {
+            let readable = |file: PathBuf| Some((read(&file).ok()?, file, false));
+            files.extend(kubectl_files().into_iter().filter_map(readable));
+        }
+        let mut contexts = Vec::new();
+        for (kubeconfig, file, is_named) in files {
+            let prefix = environment.map(|name| format!("{name}-"));
+            let clusters = kubeconfig.contexts.iter();
+            let clusters = clusters
+                .filter_map(|context| context.name.rsplit('@').next())
+                .filter(|name| prefix.as_ref().is_some_and(|it| name.starts_with(it)));
+            let mut names: BTreeSet<String> = clusters
+                .filter_map(|cluster| find_context(&kubeconfig, cluster))
+                .collect();
+            if names.is_empty() && (is_named || environment.is_none()) {
+                names.extend(kubeconfig.current_context);
+            }
+            contexts.extend(names.into_iter().map(|name| KubeconfigContext {
+                file: file.clone(),
+                name,
+            }));
+        }
+        Ok(contexts)
+    }
+
     /// Returns the contexts by cluster. As for kubectl, the first file wins.
     pub(super) fn contexts(
         &self,
@@ -74,6 +109,17 @@ impl AccessArgs {
         }
         Ok(contexts)
     }
+}
+
+/// Returns the files that kubectl reads. The first one wins.
+pub(crate) fn kubectl_files() -> Vec<PathBuf> {
+    let list = std::env::var_os("KUBECONFIG").unwrap_or_default();
+    let mut files: Vec<PathBuf> = std::env::split_paths(&list).collect();
+    files.retain(|file| !file.is_empty());
+    if files.is_empty() {
+        files.extend(std::env::home_dir().map(|home| home.join(".kube/config")));
+    }
+    files
 }
 
 /// Whether a context for a cluster will still work at a time, without a login to the cloud. It

@@ -17,12 +17,18 @@ use inferadb_environment::{
 use inferadb_fleet::repository::tree::Tree;
 use inferadb_terminal::error::{Error, Result};
 
-pub(crate) use access::has_spare_access;
 pub use access::{AccessArgs, KubeconfigContext};
+pub(crate) use access::{has_spare_access, kubectl_files};
 pub use inferadb_environment::Role;
 pub(crate) use target::ClusterArgs;
 
 const CLUSTERS: &str = "flux/clusters";
+/// The ConfigMap with the variables of a cluster's manifests.
+pub(crate) const SETTINGS: &str = "cluster-settings";
+/// The ConfigMap whose values `inferadb_flux` sets only once.
+pub(crate) const STATE: &str = "cluster-state";
+/// The annotation with the stamp of the data for which a command has last set a cluster's role.
+pub(crate) const PINNED_FOR: &str = "inferadb.com/pinned-for";
 
 /// The option `--repo`.
 #[derive(Args, Clone, Debug, Default)]
@@ -72,12 +78,21 @@ struct Unreadable {
 pub struct Cluster {
     /// What its region has deployed.
     pub file: ClusterFile,
-    /// The folder that Flux syncs.
-    pub folder: PathBuf,
-    /// The role that Git gives it.
+    /// From where it is known.
+    pub source: Source,
+    /// The role that Git gives it, or else the latest failover that a cluster knows of.
     pub role: Role,
     /// The credentials from `--kubeconfig`, which replace those from the cloud.
     pub kubeconfig: Option<KubeconfigContext>,
+}
+
+/// What describes a cluster, and decides its role.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Source {
+    /// The folder that Flux syncs. The role is in Git.
+    Folder(PathBuf),
+    /// The cluster itself, or a peer. The role is only in the cluster.
+    Description,
 }
 
 impl Deref for Cluster {
@@ -126,6 +141,15 @@ impl Fleet {
             clusters,
             unreadable,
         })
+    }
+
+    /// Returns the fleet of clusters that describe themselves.
+    pub(super) const fn of(root: PathBuf, clusters: Vec<Cluster>) -> Self {
+        Self {
+            root,
+            clusters,
+            unreadable: Vec::new(),
+        }
     }
 
     /// Gives clusters their credentials from `--kubeconfig`.
@@ -187,18 +211,26 @@ impl Fleet {
                     .iter()
                     .map(|cluster| cluster.region.as_str())
                     .collect();
-                Error::new(format!("{environment} has no cluster in `{region}`")).next(format!(
-                    "Use {}, or add the region with `flux inferadb init {environment} --region`.",
-                    regions.join(" or ")
-                ))
+                let addition = if clusters.iter().all(|it| it.is_in_git()) {
+                    format!("add the region with `flux inferadb init {environment} --region`")
+                } else {
+                    "add the region to the module's `regions`, and apply".to_owned()
+                };
+                Error::new(format!("{environment} has no cluster in `{region}`"))
+                    .next(format!("Use {}, or {addition}.", regions.join(" or ")))
             })
     }
 
     /// Returns the cluster of an environment that is no standby.
     pub fn active(&self, environment: &str) -> Result<&Cluster> {
-        let mut clusters = self.environment(environment)?.into_iter();
-        clusters.find(|it| !it.is_standby()).ok_or_else(|| {
-            Error::new(format!("the active region of {environment} has no cluster")).next(format!(
+        let clusters = self.environment(environment)?;
+        let active = clusters.iter().find(|it| !it.is_standby());
+        active.copied().ok_or_else(|| {
+            let error = Error::new(format!("the active region of {environment} has no cluster"));
+            if !clusters.iter().all(|it| it.is_in_git()) {
+                return error.next("Name a region.");
+            }
+            error.next(format!(
                 "Restore the cluster's folder or `environments/{environment}.roles.yaml` from \
                  Git's history."
             ))
@@ -253,7 +285,7 @@ impl Cluster {
         Ok(Some(Self {
             role: Role::of(&file.region, &active_region),
             file,
-            folder: root.join(folder),
+            source: Source::Folder(root.join(folder)),
             kubeconfig: None,
         }))
     }
@@ -297,7 +329,31 @@ impl Cluster {
         self.is_on_docker().then(|| self.network_name())
     }
 
-    /// Whether Git gives the cluster a locked copy of the database, which serves no requests.
+    /// Whether Git decides its role.
+    pub(crate) const fn is_in_git(&self) -> bool {
+        matches!(self.source, Source::Folder(_))
+    }
+
+    /// Returns the name of the ConfigMap in `flux-system` that has its role.
+    pub(crate) const fn role_config_map(&self) -> &'static str {
+        match self.source {
+            Source::Folder(_) => SETTINGS,
+            Source::Description => STATE,
+        }
+    }
+
+    /// Returns the folder that Flux syncs.
+    pub(crate) fn folder(&self) -> Result<&Path> {
+        match &self.source {
+            Source::Folder(folder) => Ok(folder),
+            Source::Description => Err(Error::new(format!(
+                "the repository has no folder for {}",
+                self.name
+            ))),
+        }
+    }
+
+    /// Whether the cluster should have a locked copy of the database, which serves no requests.
     pub fn is_standby(&self) -> bool {
         self.role == Role::Standby
     }

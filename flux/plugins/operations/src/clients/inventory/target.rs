@@ -10,7 +10,7 @@ use super::{Cluster, Fleet};
 pub(crate) struct ClusterArgs {
     /// Environment, such as `production`
     #[arg(value_name = "ENV")]
-    environment: String,
+    pub(crate) environment: String,
     /// Region of the cluster, such as `nyc1` [default: the active one]
     #[arg(value_name = "REGION")]
     region: Option<String>,

@@ -21,7 +21,7 @@ use serde_json::{Value, json};
 use time::OffsetDateTime;
 use zeroize::Zeroizing;
 
-use crate::clients::inventory::Cluster;
+use crate::clients::inventory::{Cluster, KubeconfigContext};
 use crate::clients::provider::Provider;
 use crate::output::duration::{format_time, short};
 use crate::output::secret::Secret;
@@ -81,6 +81,11 @@ impl Kubernetes {
             ))
             .next("Correct `--kubeconfig`.")),
         }
+    }
+
+    /// Uses a context of the user, whichever cluster it leads to.
+    pub(crate) async fn from_context(context: &KubeconfigContext) -> Result<Self> {
+        Self::open(Source::File(context.clone()), None).await
     }
 
     /// Uses the context of a kubeconfig that the provider has issued.

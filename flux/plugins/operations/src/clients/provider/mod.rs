@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clouds::digitalocean::SPACES_VARIABLES;
-use clouds::{CloudRegion, ProviderType};
+use clouds::{CloudRegion, ProviderType, encryption};
 use inferadb_terminal::PAGES;
 use inferadb_terminal::error::{Error, ErrorKind, Result};
 use provider_requests::cluster::{CheckHealth, Health, IssueKubeconfig};
@@ -32,6 +32,7 @@ pub struct Provider {
     path: PathBuf,
     gcp_project: Option<String>,
     needs_spaces: bool,
+    needs_key: bool,
 }
 
 /// A key for buckets, whose secret stays out of the log.
@@ -68,6 +69,7 @@ impl Provider {
             path,
             gcp_project: None,
             needs_spaces: true,
+            needs_key: true,
         }
     }
 
@@ -90,6 +92,15 @@ impl Provider {
     pub(crate) fn without_spaces(&self) -> Self {
         Self {
             needs_spaces: false,
+            ..self.clone()
+        }
+    }
+
+    /// For requests that only plan, where nobody has the encryption key.
+    #[must_use]
+    pub(crate) fn without_key(&self) -> Self {
+        Self {
+            needs_key: false,
             ..self.clone()
         }
     }
@@ -125,6 +136,9 @@ impl Provider {
         // The provider does not connect without a key.
         for name in SPACES_VARIABLES.iter().filter(|_| !self.needs_spaces) {
             program = program.env(name, "unused");
+        }
+        if !self.needs_key {
+            program = program.env(encryption::VARIABLE, encryption::WITHHELD);
         }
         match program.output().await {
             Err(error) if error.kind() == ErrorKind::Exit(MISMATCH_EXIT_CODE.into()) => {

@@ -4,6 +4,7 @@ use std::io::ErrorKind;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
+use inferadb_environment::terraform::configuration;
 use inferadb_terminal::error::{Error, Result};
 use tokio::fs;
 
@@ -20,7 +21,7 @@ const LAUNCHER: &str = include_str!("../../../../../../provider/package/launcher
 
 const MODULES: &str = ".terraform/modules";
 
-/// The only provider that a root module can gain or lose.
+/// The only provider that the generated files of a root module can gain or lose.
 const GOOGLE: &str = "hashicorp/google";
 
 impl Terraform {
@@ -62,10 +63,8 @@ impl Terraform {
         let Ok(lock) = fs::read_to_string(self.folder.join(lock_file::NAME)).await else {
             return Ok(false);
         };
-        let main = self.folder.join("main.tf");
-        let root = fs::read_to_string(&main)
-            .await
-            .map_err(|error| Error::file("read", &main, error))?;
+        let folder = self.folder.clone();
+        let root = blocking(move || Ok(configuration(&folder))).await?;
         Ok(
             lock_file::without_other_version(&lock, &self.provider.version)?.is_none()
                 && root.contains(GOOGLE) == lock.contains(GOOGLE),

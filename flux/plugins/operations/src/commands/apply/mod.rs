@@ -78,10 +78,7 @@ async fn apply(args: &ApplyArgs, deployment: &Deployment) -> Result<Outcome> {
     let region = args.region.as_deref();
     let clusters = deployment.standbys_first(region)?;
     let branch = deployment.fetch_branch().await?;
-    deployment
-        .checkout()
-        .check_pushed(&branch.commit, &[])
-        .await?;
+    deployment.check_pushed(&branch.commit).await?;
     let steps = preconditions::steps(deployment, region).await?;
     deployment.check_credentials(&clusters).await?;
     let mut running = clusters.clone();

@@ -282,8 +282,7 @@ impl<'a> Progression<'a> {
 
     async fn install_flux(&self, cluster: &Cluster, branch: &Branch) -> Result<Kubernetes> {
         // The phase reads the cluster's folder from the working tree.
-        let checkout = self.deployment().checkout();
-        checkout.check_pushed(&branch.commit, &[]).await?;
+        self.deployment().check_pushed(&branch.commit).await?;
         let api = Kubernetes::connect(cluster).await?;
         Box::pin(flux::install(self.run, cluster, &api, &self.checked.git)).await?;
         Ok(api)

@@ -8,6 +8,7 @@ mod pending;
 mod spaces_key;
 mod stand_in;
 mod summary;
+mod withheld;
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -261,7 +262,10 @@ async fn create<'a>(
         if run.includes(Phase::Ready) {
             let kubernetes = Kubernetes::connect(cluster).await?;
             let expected = checked.expected(run);
-            Box::pin(readiness::wait(cluster, &kubernetes, &expected)).await?;
+            tokio::select! {
+                result = Box::pin(readiness::wait(cluster, &kubernetes, &expected)) => result?,
+                error = Box::pin(withheld::watch(cluster, &kubernetes)) => return Err(error),
+            }
         }
         // A standby serves no requests.
         if run.includes(Phase::Smoke) && !cluster.is_standby() && checked.has_images {

@@ -14,8 +14,9 @@ use inferadb_terminal::output::{print_error, print_warning};
 use serde::Serialize;
 
 use super::abort;
+use crate::clients::discovery;
 use crate::clients::git::Branch;
-use crate::clients::inventory::{Fleet, Role};
+use crate::clients::inventory::{Cluster, Fleet, Role};
 use crate::clients::kubernetes::kinds;
 use crate::database;
 use crate::deployment::dns_record::{DnsRecord, Rewrite};
@@ -36,8 +37,8 @@ const CANARY_TIMEOUT: Duration = Duration::from_secs(3);
 ///
 /// If both regions run, `failover` switches without loss. Otherwise, `failover` shows how many
 /// seconds of data would be lost, asks, locks the old database if possible, and promotes the
-/// standby. The command then pushes the commit that changes the roles, runs the smoke test, and
-/// waits for a new backup. A failover needs neither the old region nor Terraform's state. After an
+/// standby. The command then pushes the commit that changes the roles, if Git has them, runs the smoke
+/// test, and waits for a new backup. A failover needs neither the old region nor Terraform's state. After an
 /// interruption, run the command again to resume.
 ///
 /// With the home DigitalOcean, `failover` also points the DNS record to the region. If that fails,
@@ -132,7 +133,12 @@ struct Promotion {
 }
 
 pub(crate) async fn run(args: &FailoverArgs) -> Result<Status> {
-    let fleet = Fleet::open(&args.common.repository)?.with_access(&args.common.access)?;
+    let fleet = discovery::fleet(
+        &args.common.repository,
+        &args.common.access,
+        Some(&args.environment),
+    )
+    .await?;
     let cluster = fleet.region(&args.environment, &args.to)?;
     if !cluster.has_database() && cluster.home.is_some_and(Home::rewrites_dns) && !args.abort {
         return Box::pin(without_database::run(args, &fleet, cluster)).await;
@@ -157,11 +163,9 @@ pub(crate) async fn run(args: &FailoverArgs) -> Result<Status> {
         .iter()
         .map(|it| format!("Point {} to {to}", it.fqdn()));
     proposal.text.steps.extend(records);
-    let rest = [
-        "Commit and push the roles",
-        "Run the smoke test, and wait for the backup",
-    ];
-    proposal.text.steps.extend(rest.map(str::to_owned));
+    proposal.text.steps.extend(commit_step(cluster));
+    let last = "Run the smoke test, and wait for the backup";
+    proposal.text.steps.push(last.to_owned());
     let limit = args.limit(proposal.plan.loss);
     if let (Loss::AtMost(_), Limit::AtMost(limit)) = (proposal.plan.loss, limit) {
         let warning = format!(
@@ -212,6 +216,11 @@ impl FailoverArgs {
             (None, _) => Limit::ZERO,
         }
     }
+}
+
+fn commit_step(cluster: &Cluster) -> Option<String> {
+    let step = || "Commit and push the roles".to_owned();
+    cluster.is_in_git().then(step)
 }
 
 /// Fails if the standby could not start its services, because locking the old region would then
@@ -311,7 +320,7 @@ fn title(args: &FailoverArgs, proposal: &Proposal, to: Name) -> String {
     }
 }
 
-/// Reports, and hands the roles over to Git. The backup comes last, because it can take hours.
+/// Reports, and hands the roles over to Flux. The backup comes last, because it can take hours.
 async fn finish(
     args: &FailoverArgs,
     fleet: &Fleet,
@@ -328,9 +337,15 @@ async fn finish(
     let state = target.state().await?;
     // The region serves without the commit, so a failure of Git does not stop the report.
     let branch = async {
+        if !target.cluster.is_in_git() {
+            return Ok(None);
+        }
         let mut branch = Branch::synced_by(fleet, target).await?;
         target.check_is_active().await?;
-        branch.activate(&target.cluster).await.map(|()| branch)
+        branch
+            .activate(&target.cluster)
+            .await
+            .map(|()| Some(branch))
     };
     let branch = branch
         .await
@@ -351,11 +366,15 @@ async fn finish(
     let branch = branch.map_err(|error| {
         resumable(error.context(format!("{} is active, but not in Git", target.name())))
     })?;
-    branch.hand_over(target, timeout).await.map_err(resumable)?;
+    let branch = branch.as_ref();
+    target
+        .release_role(branch, timeout)
+        .await
+        .map_err(resumable)?;
     for other in regions.answering() {
-        if let Err(error) = branch.hand_over(other, Duration::from_mins(2)).await {
+        if let Err(error) = other.release_role(branch, Duration::from_mins(2)).await {
             print_warning(&format!(
-                "{} ignores the roles in Git until it becomes a standby: {}.",
+                "{} ignores changes of its database's layers until it becomes a standby: {}.",
                 other.name(),
                 error.problem()
             ));

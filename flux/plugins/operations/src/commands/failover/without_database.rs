@@ -6,7 +6,7 @@ use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
 use serde::Serialize;
 
-use super::{FailoverArgs, rewrite};
+use super::{FailoverArgs, commit_step, rewrite};
 use crate::clients::git::{BRANCH, Branch};
 use crate::clients::inventory::{Cluster, Fleet};
 use crate::clients::provider::Provider;
@@ -41,9 +41,7 @@ pub(super) async fn run(args: &FailoverArgs, fleet: &Fleet, cluster: &Cluster) -
         .map(|it| format!("Point {} to {to}", it.fqdn()));
     let plan = Plan {
         title: format!("Send the clients of {environment} to {to}. No data moves with them."),
-        steps: steps
-            .chain(["Commit and push the roles".to_owned()])
-            .collect(),
+        steps: steps.chain(commit_step(cluster)).collect(),
         warnings: warning.into_iter().collect(),
     };
     if !args.common.approve(&plan).await? {
@@ -55,6 +53,9 @@ pub(super) async fn run(args: &FailoverArgs, fleet: &Fleet, cluster: &Cluster) -
     };
     args.common.output.print(&outcome)?;
     let commit = async {
+        if !cluster.is_in_git() {
+            return Ok(());
+        }
         Branch::fetch(&fleet.root, BRANCH)
             .await?
             .activate(cluster)

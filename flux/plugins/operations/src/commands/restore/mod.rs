@@ -10,6 +10,7 @@ use inferadb_terminal::error::{Error, Result};
 use serde::Serialize;
 
 use super::abort;
+use crate::clients::discovery;
 use crate::clients::inventory::{Cluster, ClusterArgs, Fleet};
 use crate::database::{Bucket, Timestamp};
 use crate::health::smoke::{self, Target, TargetArgs};
@@ -72,7 +73,12 @@ struct Outcome {
 }
 
 pub(crate) async fn run(args: &RestoreArgs) -> Result<Status> {
-    let fleet = Fleet::open(&args.common.repository)?.with_access(&args.common.access)?;
+    let fleet = discovery::fleet(
+        &args.common.repository,
+        &args.common.access,
+        Some(&args.cluster.environment),
+    )
+    .await?;
     let cluster = args.cluster.find_named(&fleet)?;
     let own_bucket = Bucket::of(cluster, cluster)?;
     let name = Regions::name_of(cluster)?;

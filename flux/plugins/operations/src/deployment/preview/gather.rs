@@ -1,7 +1,9 @@
 //! Builds a report from Terraform's plans, and from the repository before and after the change.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 
+use inferadb_environment::terraform::source_folders;
 use inferadb_environment::{Environment, EnvironmentError, Region, Release, Step};
 use inferadb_fleet::repository::tree::Tree;
 use inferadb_terminal::error::Result;
@@ -23,7 +25,7 @@ pub(crate) async fn gather(request: &Request<'_>) -> Result<Preview> {
         root, environment, ..
     } = request;
     let name = environment.name();
-    let inputs = Draft::list_working_tree(root, &input_paths(environment)).await?;
+    let inputs = Draft::list_working_tree(root, &input_paths(root, environment).await?).await?;
     let mut regions: Vec<&Region> = environment.permanent_regions().collect();
     regions.retain(|region| request.region.is_none_or(|only| only == region.name));
     regions.sort_by_key(|region| (region.name == environment.active_region(), &region.name));
@@ -99,26 +101,27 @@ fn changes_of(request: &Request<'_>, region: &Region) -> RegionChanges {
 
 /// Identifies the files from which a plan follows.
 pub(crate) async fn inputs_digest(files: &Draft, environment: &Environment) -> Result<String> {
-    let inputs = files.list(&input_paths(environment)).await?;
+    let inputs = files
+        .list(&input_paths(&files.root, environment).await?)
+        .await?;
     Ok(hex::encode(Sha256::digest(inputs)))
 }
 
 /// Leaves out what `apply` itself commits, which includes the deletion of a removed region's root.
-fn input_paths(environment: &Environment) -> Vec<String> {
+async fn input_paths(root: &Path, environment: &Environment) -> Result<Vec<String>> {
     let name = environment.name();
-    let regions = environment.regions().iter();
-    let mut paths: Vec<String> = regions.map(|it| environment.region_folder(it)).collect();
+    let (root, own) = (root.to_owned(), environment.clone());
+    let mut paths = blocking(move || Ok(Vec::from_iter(source_folders(&own, &root)))).await?;
     paths.extend([
         environment.file(),
         format!("environments/{name}.roles.yaml"),
         format!("patches/{name}"),
-        format!("terraform/accounts/{name}"),
         "terraform/modules".to_owned(),
         "terraform/talos".to_owned(),
         ":!*.lock.hcl".to_owned(),
         ":!*.md".to_owned(),
     ]);
-    paths
+    Ok(paths)
 }
 
 /// Adds the nodes and the cost, compared with what is deployed.

@@ -11,7 +11,7 @@ use inferadb_terminal::error::{Error, Result};
 use rustls::RootCertStore;
 
 use crate::clients::certificates;
-use crate::clients::inventory::Cluster;
+use crate::clients::inventory::{Cluster, SETTINGS};
 use crate::clients::kubernetes::{Kubernetes, Object, kinds};
 
 const INFERADB_SECRET: &str = "public-tls";
@@ -261,10 +261,15 @@ impl Gateway {
             })?;
         let parts = ["ca.crt", "tls.crt"]
             .map(|key| secret.secret_value(key).map_or_default(|pem| pem.to_vec()));
+        let address = if cluster.is_in_git() {
+            "cluster-address"
+        } else {
+            SETTINGS
+        };
         Ok(Self {
             chain: parts.join(&b'\n'),
             address: api
-                .get(kinds::CONFIG_MAP, Some("flux-system"), "cluster-address")
+                .get(kinds::CONFIG_MAP, Some("flux-system"), address)
                 .await?,
         })
     }

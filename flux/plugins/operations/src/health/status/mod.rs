@@ -90,9 +90,9 @@ impl<'a> Monitor<'a> {
                         None
                     }
                 };
-                secrets = tokio::join!(read, revision::diagnose(root, &snapshot, end, &mut status))
-                    .0
-                    .unwrap_or_default();
+                let checkout = cluster.is_in_git().then_some(root);
+                let compare = revision::diagnose(checkout, &snapshot, end, &mut status);
+                secrets = tokio::join!(read, compare).0.unwrap_or_default();
                 pending::diagnose(root, cluster, end, &mut status).await;
                 status.conclude();
             }

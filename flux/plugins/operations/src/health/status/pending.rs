@@ -22,7 +22,7 @@ pub(super) async fn diagnose(
     status: &mut ClusterStatus,
 ) {
     let head = status.revision.as_ref().and_then(|it| it.latest.clone());
-    let Some(head) = head.filter(|_| !cluster.is_on_docker()) else {
+    let Some(head) = head.filter(|_| cluster.is_in_git() && !cluster.is_on_docker()) else {
         return;
     };
     let name = &cluster.environment;

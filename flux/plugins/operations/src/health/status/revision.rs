@@ -17,8 +17,9 @@ const SOURCE: &str = "flux-system";
 /// The name of the source with the GitOps tree.
 const RELEASE: &str = "release";
 
+/// Without a checkout at `root`, the latest commit is the one that Flux has fetched.
 pub(super) async fn diagnose(
-    root: &Path,
+    root: Option<&Path>,
     snapshot: &Snapshot,
     deadline: Instant,
     status: &mut ClusterStatus,
@@ -37,10 +38,10 @@ pub(super) async fn diagnose(
         .filter_map(|kustomization| hash(kustomization.text("/status/lastAppliedRevision")?))
         .collect();
     let Some(first) = applied.first() else { return };
-    let latest = if let Some(source) = source(kinds::GIT_REPOSITORY) {
+    let latest = if let Some((root, source)) = root.zip(source(kinds::GIT_REPOSITORY)) {
         before(deadline, head(root, source)).await
     } else {
-        let fetched = source(kinds::OCI_REPOSITORY)
+        let fetched = (source(kinds::GIT_REPOSITORY).or(source(kinds::OCI_REPOSITORY)))
             .and_then(|source| hash(source.text("/status/artifact/revision")?));
         fetched
             .map(str::to_owned)
@@ -58,18 +59,14 @@ pub(super) async fn diagnose(
         ),
         Ok((None, _)) => revision.commits_behind = Some(0),
         Ok((Some(old), latest)) => {
-            // It fails if the checkout has not fetched both commits.
-            let commits = before(
-                deadline,
-                git(root, "rev-list")
-                    .args(["--count", &format!("{old}..{latest}")])
-                    .output(),
-            )
-            .await;
-            revision.commits_behind = commits
-                .ok()
-                .and_then(|commits| commits.expose().trim().parse().ok())
-                .filter(|commits| *commits > 0);
+            if let Some(root) = root {
+                // It fails if the checkout has not fetched both commits.
+                let range = format!("{old}..{latest}");
+                let commits = git(root, "rev-list").args(["--count", &range]);
+                revision.commits_behind = (before(deadline, commits.output()).await.ok())
+                    .and_then(|commits| commits.expose().trim().parse().ok())
+                    .filter(|commits| *commits > 0);
+            }
             (*old).clone_into(&mut revision.applied);
             let commits = revision
                 .commits_behind

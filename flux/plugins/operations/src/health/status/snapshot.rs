@@ -8,7 +8,7 @@ use inferadb_terminal::error::{Error, Result};
 use tokio::time::Instant;
 
 use super::monitoring::Monitoring;
-use crate::clients::inventory::{Cluster, Role};
+use crate::clients::inventory::{Cluster, Role, SETTINGS};
 use crate::clients::kubernetes::built_in::{Claim, Node, Pod, Workload};
 use crate::clients::kubernetes::{Kind, Kubernetes, Object, kinds};
 use crate::database::{HealthReport, read_health};
@@ -53,6 +53,8 @@ pub(super) struct Snapshot {
     pub(super) readiness: Result<String>,
     /// The ConfigMap `cluster-settings`.
     pub(super) settings: Result<Option<Object>>,
+    /// The ConfigMap with the role.
+    pub(super) role_settings: Result<Option<Object>>,
     /// The Secret with the database's CA.
     pub(super) database_ca: Result<Option<Object>>,
     /// The Secret with which Flux reads Git.
@@ -93,9 +95,18 @@ impl Snapshot {
         before(deadline, api.read("/version")).await?;
         let list = async |kind: &Kind| (kind.name, before(deadline, api.list(*kind, None)).await);
         let settings = async {
-            let read = api.get(kinds::CONFIG_MAP, Some("flux-system"), "cluster-settings");
-            let settings = before(deadline, read).await;
-            let standby = match &settings {
+            let read = |name| {
+                before(
+                    deadline,
+                    api.get(kinds::CONFIG_MAP, Some("flux-system"), name),
+                )
+            };
+            let settings = read(SETTINGS).await;
+            let role_settings = match cluster.role_config_map() {
+                SETTINGS => settings.clone(),
+                name => read(name).await,
+            };
+            let standby = match &role_settings {
                 Ok(Some(settings)) if role(settings) == Ok(Role::Standby) => Some(
                     before(deadline, async {
                         Ok(standby::readiness(api, cluster).await)
@@ -104,9 +115,17 @@ impl Snapshot {
                 ),
                 _ => None,
             };
-            (settings, standby)
+            (settings, role_settings, standby)
         };
-        let (readiness, (settings, standby), database_ca, git_secret, database, monitoring, lists) = tokio::join!(
+        let (
+            readiness,
+            (settings, role_settings, standby),
+            database_ca,
+            git_secret,
+            database,
+            monitoring,
+            lists,
+        ) = tokio::join!(
             before(deadline, api.send(Method::GET, "/readyz?verbose", None)),
             settings,
             before(
@@ -128,6 +147,7 @@ impl Snapshot {
         Ok(Self {
             readiness,
             settings,
+            role_settings,
             database_ca,
             git_secret,
             database,
@@ -154,7 +174,13 @@ impl Snapshot {
     /// Returns what could not be read, and why.
     pub(super) fn gaps(&self) -> Vec<(&'static str, &Error)> {
         let singles = [
-            ("ConfigMap", self.settings.as_ref().err()),
+            (
+                "ConfigMap",
+                self.settings
+                    .as_ref()
+                    .and(self.role_settings.as_ref())
+                    .err(),
+            ),
             (
                 "Secret",
                 self.database_ca

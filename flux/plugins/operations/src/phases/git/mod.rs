@@ -90,16 +90,18 @@ async fn compare(run: &Run<'_>, url: &str, commit: Option<&str>) -> Result<Optio
         })?;
         // A drill installs Flux from an older checkout, and Flux then updates itself.
         if run.options.phases != [Phase::Flux] {
-            checkout.check_pushed(commit, &[]).await?;
+            run.deployment.check_pushed(commit).await?;
         }
         return Ok(None);
     }
     run.deployment.check_origin().await?;
     checkout.check_can_push(commit).await?;
-    let own = run.deployment.paths().await?;
+    let mut own = run.deployment.paths().await?;
+    let modules = run.deployment.tracked_modules().await?;
     // The push must not also deploy changes of another environment, which this plan does not show.
-    if let Some(commit) = commit {
-        checkout.check_pushed(commit, &own).await?;
+    match commit {
+        Some(commit) => checkout.check_pushed(commit, &modules, &own).await?,
+        None => own.extend(modules),
     }
     let files = checkout.uncommitted(&own).await?;
     let is_pushed = files.is_empty() && checkout.head().await.ok().as_deref() == commit;

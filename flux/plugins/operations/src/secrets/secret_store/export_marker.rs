@@ -34,7 +34,8 @@ pub(crate) async fn advice(root: &Path, cluster: &Cluster) -> Option<String> {
     let name = &cluster.environment;
     let is_exported = tokio::fs::try_exists(root.join(path(name))).await;
     let has_master_key = cluster.has_inferadb() && cluster.backup_bucket().is_some();
-    (has_master_key && !is_exported.unwrap_or(false)).then(|| {
+    // The module `platform` keeps the key outside of its clusters, where `secrets` does not look.
+    (cluster.is_in_git() && has_master_key && !is_exported.unwrap_or(false)).then(|| {
         format!(
             "Without its master key, no backup can be used. Run `flux inferadb secrets export \
              {name} --recipient KEY --file FILE`"

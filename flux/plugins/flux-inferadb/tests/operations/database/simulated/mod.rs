@@ -14,4 +14,5 @@ mod preparation;
 mod regions;
 mod replicate;
 mod restore;
+mod without_checkout;
 mod world;

@@ -41,8 +41,10 @@ pub(super) fn diagnose_inputs(cluster: &Cluster, snapshot: &Snapshot, status: &m
         // `bootstrap` would only wait for the same pods.
         let next_step = if problems.iter().any(|it| it.cause.failure.is_some()) {
             "First repair the pods that fail".to_owned()
-        } else {
+        } else if cluster.is_in_git() {
             format!("Run `flux inferadb bootstrap {}`", status.environment)
+        } else {
+            "Run `terraform apply`".to_owned()
         };
         let cause = format!("it applies nothing. {next_step}");
         status.error(ProblemKind::Missing, "Flux", cause);

@@ -3,9 +3,11 @@
 
 use std::time::Duration;
 
+use inferadb_agent_protocol::Withheld;
+
 use crate::clients::inventory::{Cluster, Role};
 use crate::clients::kubernetes::kinds;
-use crate::database::{HealthReport, MAX_BACKUP_LAG};
+use crate::database::{HealthReport, MAX_BACKUP_LAG, withheld_advice};
 use crate::health::standby::{self, Gap, GapState, Need};
 use crate::health::status::model::ProblemKind::{
     Behind, Down, Failing, Full, Invalid, Locked, Missing, Unknown,
@@ -22,19 +24,28 @@ const MIN_FREE_DISK: f64 = 0.2;
 const MAX_START: Duration = Duration::from_mins(15);
 
 pub(super) fn diagnose(cluster: &Cluster, snapshot: &Snapshot, status: &mut ClusterStatus) {
-    let role = snapshot.settings.iter().flatten().find_map(|settings| {
-        role(settings)
-            .inspect_err(|error| status.error(Invalid, "Database", error.to_string()))
-            .ok()
-    });
+    let role = snapshot
+        .role_settings
+        .iter()
+        .flatten()
+        .find_map(|settings| {
+            role(settings)
+                .inspect_err(|error| status.error(Invalid, "Database", error.to_string()))
+                .ok()
+        });
     let wanted = cluster.role;
     if let Some(role) = role.filter(|role| *role != wanted) {
+        let place = if cluster.is_in_git() {
+            "in this checkout"
+        } else {
+            "after the latest failover"
+        };
         status.warning(
             "Database",
-            format!("its role is {role}, but {wanted} in this checkout"),
+            format!("its role is {role}, but {wanted} {place}"),
         );
     }
-    if snapshot.settings.iter().flatten().any(is_pinned) {
+    if snapshot.role_settings.iter().flatten().any(is_pinned) {
         status.warning(
             "Database",
             "its settings ignore Git until a failover or a drill is finished",
@@ -165,6 +176,20 @@ fn read(
             "Database",
             "locked: a failover or a restore is not finished",
         );
+    }
+
+    if let Some(withheld) = sample.withheld.filter(|_| !is_standby) {
+        let cause = match withheld {
+            Withheld::ForCheck => "new, and closed until its bucket has been read. If that takes \
+                                   minutes, read the log of the Deployment fdb-backup-agent"
+                .to_owned(),
+            Withheld::ForBackup => format!(
+                "new, and closed because its bucket has a backup. {}",
+                withheld_advice(cluster)
+            ),
+        };
+        // It starts no backup meanwhile.
+        return status.error(Locked, "Database", cause);
     }
 
     let age = sample

@@ -126,6 +126,7 @@ impl Database {
             has_secret: true,
             heard,
             standby_silence: None,
+            may_hide_backup: false,
         };
         Beat::decide(&self.keys(), &pulse)
     }

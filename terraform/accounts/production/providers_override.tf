@@ -1,0 +1,7 @@
+# Generated from environments/production.yaml by `flux inferadb init production`. Do not edit.
+
+terraform {
+  required_providers {
+    aws = { source = "hashicorp/aws", version = "~> 6.40" }
+  }
+}
