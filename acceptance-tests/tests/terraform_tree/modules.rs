@@ -1,5 +1,7 @@
 //! The tests and the example of each module, in the sandbox.
 
+use std::collections::BTreeMap;
+
 use terraform_driver::Kind;
 use terraform_driver::workspace::Install;
 
@@ -101,7 +103,7 @@ async fn test_google_modules(kind: Kind) {
     tree.add_provider("google", kind).await;
     tree.allow_destroy();
     let mut modules = directories("terraform/modules");
-    modules.retain(|module| uses(module, "google"));
+    modules.retain(|module| uses(module, "google") && module != "gcp-platform");
     assert_ne!(modules, [] as [String; 0]);
     for module in modules {
         module_tests::run(&tree, &format!("modules/{module}")).await;
@@ -180,14 +182,61 @@ async fn the_example_of_the_platform_passes_its_test() {
     );
 }
 
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow, needs terraform, aws, terraform-provider-aws, terraform-provider-google"]
+async fn the_wrappers_of_the_platform_pass_their_tests() {
+    let mut tree = Tree::with_aws(Kind::Terraform, Install::Override).await;
+    tree.add_provider("google", Kind::Terraform).await;
+    for module in ["modules/aws-platform", "modules/gcp-platform"] {
+        module_tests::run(&tree, module).await;
+    }
+}
+
+/// Returns each variable of a module with its lines, without its description and its checks.
+fn variables(module: &str) -> BTreeMap<String, Vec<String>> {
+    let text = read(&format!("terraform/modules/{module}/variables.tf"));
+    let blocks = text.split("variable \"").skip(1).map(|block| {
+        let (name, body) = block.split_once("\" {\n").unwrap();
+        let lines = body.lines().take_while(|line| !matches!(*line, "" | "}"));
+        let lines = lines.filter(|line| !line.starts_with("  description"));
+        (name.to_owned(), lines.map(str::to_owned).collect())
+    });
+    blocks.collect()
+}
+
+#[test]
+fn the_wrappers_of_the_platform_pass_on_each_variable_of_their_cloud() {
+    let of_digitalocean = "cloud digitalocean_controller_token secret_recipients";
+    let of_database = "accepted_bugs active_region backup backup_region components database \
+                       dns_record failover regions secrets_region";
+    for (module, omitted) in [
+        ("aws-platform", of_digitalocean.to_owned()),
+        (
+            "gcp-platform",
+            format!("{of_digitalocean} {of_database} permissions_boundary"),
+        ),
+    ] {
+        let mut expected = variables("platform");
+        expected.retain(|name, _| !omitted.split(' ').any(|it| it == name));
+        assert_eq!(variables(module), expected, "{module}");
+        let main = read(&format!("terraform/modules/{module}/main.tf"));
+        for name in expected.keys() {
+            assert!(
+                main.contains(&format!("= var.{name}\n")),
+                "{module}: {name}"
+            );
+        }
+    }
+}
+
 #[test]
 fn all_modules_are_tested() {
     // `test_google_modules` finds its own.
     let names = directories("terraform/modules")
         .into_iter()
         .filter(|module| !uses(module, "google"))
-        // It needs real Flux, so `acceptance/flux/platform.rs` runs its tests.
-        .filter(|module| module != "platform");
+        // They need real Flux, so `acceptance/flux/platform.rs` applies them.
+        .filter(|module| !module.ends_with("platform"));
     let (aws, inferadb): (Vec<_>, Vec<_>) = names.partition(|module| uses(module, "aws"));
     for (existing, tested) in [(aws, AWS_MODULES), (inferadb, INFERADB_MODULES)] {
         assert_eq!(
@@ -222,8 +271,11 @@ fn modules_have_the_same_files() {
             ["main.tf", "versions.tf"],
             "{directory}"
         );
+        let mut tests = files(&format!("{directory}/tests"));
+        // It has a file that the plugin's tests read too.
+        tests.retain(|file| module != "platform" || !file.starts_with("description."));
         assert_eq!(
-            files(&format!("{directory}/tests")),
+            tests,
             ["lifecycle.tftest.hcl", "validation.tftest.hcl"],
             "{directory}"
         );

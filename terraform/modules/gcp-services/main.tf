@@ -12,7 +12,7 @@ locals {
   ])
 
   grants = merge(
-    {
+    !var.secret_store ? {} : {
       # The secrets that start with `inferadb-` have the CA keys of the clusters.
       external-secrets = {
         member = "${local.pods}:external-secrets:external-secrets"

@@ -28,6 +28,13 @@ variable "oidc_provider_id" {
   }
 }
 
+variable "secret_store" {
+  description = "Whether external-secrets can read the project's secrets."
+  type        = bool
+  default     = true
+  nullable    = false
+}
+
 variable "dns_challenges" {
   description = "Whether cert-manager solves challenges in the project's DNS zones."
   type        = bool

@@ -1,5 +1,6 @@
 locals {
   is_on_cloud        = var.cloud != "docker"
+  is_on_aws          = var.cloud == "aws"
   is_on_digitalocean = var.cloud == "digitalocean"
   environment        = provider::inferadb::parse_id(module.region.id).environment
 
@@ -80,6 +81,14 @@ module "region" {
 
   # The gateway needs the clients' addresses for `allowed_client_cidrs`.
   ingress_proxy_protocol = local.is_on_cloud ? true : null
+
+  # All regions share InferaDB's name, and only the one that serves is healthy. On DigitalOcean, `failover` moves your own record.
+  dns = local.is_on_aws && local.has_backups && contains(var.components, "inferadb") ? [{
+    zone         = var.domain
+    record       = var.dns_record
+    failover     = coalesce(var.failover, "PRIMARY")
+    health_check = {}
+  }] : []
 }
 
 module "cluster" {
@@ -117,11 +126,19 @@ module "cluster" {
   digitalocean_controller_token_wo_version = local.is_on_digitalocean ? var.secrets_version : null
 }
 
-# The buckets of staging and production. Each gets its own key, so that no pod can delete the backups of another.
+# The buckets of staging and production. Each has its own key or role, so that no pod can delete the backups of another.
 locals {
-  # The same names as the plugin's. Bucket names are shared with all other teams.
+  # Bucket names are shared with all other accounts. The IDs of Google's projects often start alike.
+  bucket_prefix = local.has_backups ? "idb-${substr(var.cloud == "gcp" ? sha256(module.region.account_id) : replace(module.region.account_id, "-", ""), 0, 12)}" : null
   bucket_prefixes = {
-    for name in keys(local.regions) : name => "idb-${substr(replace(module.region.account_id, "-", ""), 0, 12)}-${local.environment}-${name}" if local.has_backups
+    for name in keys(local.regions) : name => "${local.bucket_prefix}-${local.environment}-${name}" if local.has_backups
+  }
+
+  # A bucket of Spaces is in one data center, and has no replica. The other clouds keep a bucket in several zones.
+  has_keys      = local.has_backups && local.is_on_digitalocean
+  bucket_region = local.is_on_digitalocean ? var.backup_region : module.region.provider_region
+  replicas = {
+    for name, prefix in local.bucket_prefixes : name => "${prefix}-fdb-backup-replica-1" if local.is_on_aws && local.has_database
   }
 
   backup = merge({ restorable_days = 30, snapshot_seconds = 86400, noncurrent_days = 30 }, var.backup)
@@ -135,10 +152,10 @@ locals {
   ) : {}
 
   # Spaces has no locks, so a job on the control plane copies all of them into a bucket for which no other pod has a key.
-  buckets = merge(local.written_buckets, local.has_backups ? { copies = max(values(local.written_buckets)...) } : {})
+  buckets = merge(local.written_buckets, local.has_keys ? { copies = max(values(local.written_buckets)...) } : {})
 
   # A region restores its database from the bucket of another when that is lost.
-  readable_buckets = !local.has_backups ? {} : {
+  readable_buckets = !local.has_keys ? {} : {
     copies = [for suffix in keys(local.written_buckets) : module.bucket[suffix].id]
     fdb-backup = [
       for name, region in local.regions :
@@ -153,7 +170,12 @@ module "bucket" {
 
   name         = "${local.bucket_prefixes[var.name]}-${each.key}"
   region_id    = module.region.id
-  cloud_region = "${var.cloud}/${var.backup_region}"
+  cloud_region = local.is_on_digitalocean ? "${var.cloud}/${var.backup_region}" : null
+  replica = local.is_on_aws && each.key == "fdb-backup" ? {
+    provider_region      = var.backup_region
+    name                 = local.replicas[var.name]
+    permissions_boundary = var.permissions_boundary
+  } : null
 
   noncurrent_days = each.value
   retention_days  = each.key == "etcd" ? 7 : null
@@ -166,7 +188,7 @@ locals {
   # resolves a name to the address in it.
   gateway_name = regex("^(?P<record>[^.]+)\\.(?P<zone>.+)$", (
     var.domain != null ? "${var.dns_record}.${var.domain}" :
-    var.cloud == "aws" ? lower(module.region.ingress_address) :
+    local.is_on_aws ? lower(module.region.ingress_address) :
     local.is_on_cloud ? "${replace(module.region.ingress_address, ".", "-")}.sslip.io" : "api.localhost"
   ))
 
@@ -198,7 +220,8 @@ locals {
         provider_region = name == var.name ? module.region.provider_region : coalesce(region.region, name)
         dns_address     = cidrhost(region.service_cidr, 10)
         backup_bucket   = local.has_database_pool ? "${local.bucket_prefixes[name]}-fdb-backup" : null
-        backup_region   = region.backup_region
+        backup_region   = local.is_on_digitalocean ? region.backup_region : null
+        backup_replica  = lookup(local.replicas, name, null)
       }
     }
   }
@@ -220,14 +243,19 @@ locals {
   }
 
   of_backups = !local.has_backups ? {} : {
-    BACKUP_COPIES_BUCKET     = module.bucket["copies"].bucket
-    BACKUP_COPIES_HOST       = module.bucket["copies"].host
-    BACKUP_COPIES_SOURCES    = join(" ", [for suffix in keys(local.written_buckets) : module.bucket[suffix].bucket])
-    BACKUP_REGION            = var.backup_region
+    AWS_REGION               = local.is_on_aws ? module.region.provider_region : ""
+    BACKUP_REGION            = local.bucket_region
     BUCKET_PREFIX            = local.bucket_prefixes[var.name]
     ETCD_SNAPSHOTS_BUCKET    = module.bucket["etcd"].bucket
     ETCD_SNAPSHOTS_RECIPIENT = join(",", var.secret_recipients)
-    ETCD_SNAPSHOTS_REGION    = var.backup_region
+    ETCD_SNAPSHOTS_REGION    = local.bucket_region
+    GCP_IDENTITY_PROVIDER    = var.cloud == "gcp" ? module.cluster.oidc_provider_id : ""
+  }
+
+  of_copies = !local.has_keys ? {} : {
+    BACKUP_COPIES_BUCKET  = module.bucket["copies"].bucket
+    BACKUP_COPIES_HOST    = module.bucket["copies"].host
+    BACKUP_COPIES_SOURCES = join(" ", [for suffix in keys(local.written_buckets) : module.bucket[suffix].bucket])
   }
 
   database_nodes  = try(var.worker_pools.database.count, 1)
@@ -235,6 +263,7 @@ locals {
 
   of_database = !local.has_database_pool ? {} : {
     FDB_BACKUP_BUCKET           = module.bucket["fdb-backup"].bucket
+    FDB_BACKUP_REPLICA          = lookup(local.replicas, var.name, "")
     FDB_BACKUP_RETENTION_DAYS   = tostring(local.backup.restorable_days)
     FDB_BACKUP_SNAPSHOT_SECONDS = tostring(local.backup.snapshot_seconds)
     FDB_BACKUP_URL              = module.bucket["fdb-backup"].url
@@ -263,7 +292,7 @@ resource "inferadb_flux" "this" {
   manifests_url    = try(var.flux.manifests_url, null)
   manifests_sha256 = try(var.flux.manifests_sha256, null)
 
-  values         = merge(local.of_folder, local.of_region, local.of_backups, local.of_database)
+  values         = merge(local.of_folder, local.of_region, local.of_backups, local.of_copies, local.of_database)
   initial_values = local.role
   substitute     = true
   fixed_values = merge(
@@ -282,7 +311,7 @@ resource "inferadb_flux" "this" {
   accept_data_loss   = var.accept_data_loss
 
   dynamic "bucket_key" {
-    for_each = local.buckets
+    for_each = local.has_keys ? local.buckets : {}
 
     content {
       secret              = "secret-store/bucket-${var.name}-${bucket_key.key == "fdb-backup" ? "backup" : bucket_key.key}"

@@ -24,12 +24,14 @@ output "revision" {
 }
 
 output "workload_identity" {
-  description = "What the modules `workload-roles` and `pod-role` need to give pods a role on AWS."
+  description = "What modules such as `pod-role` need to give pods a role. On Google Cloud, `oidc_provider_arn` is the name of the identity provider."
   value = {
     environment       = local.environment
     region            = var.name
     provider_region   = module.region.provider_region
     cluster_name      = module.cluster.name
+    account_id        = module.region.account_id
+    bucket_prefix     = local.bucket_prefix
     oidc_provider_arn = module.cluster.oidc_provider_id
   }
 }

@@ -6,11 +6,6 @@ variable "name" {
 variable "profile" {
   description = "`dev`, `trial`, `staging` or `production`. It selects the Talos patches, and must be the profile of the folder in `flux.path`. It cannot change later."
   type        = string
-
-  validation {
-    condition     = var.cloud == "digitalocean" || !contains(["production", "staging"], var.profile)
-    error_message = "The module only gives `staging` and `production` their backups on DigitalOcean. On other clouds, use `flux inferadb init`."
-  }
 }
 
 variable "components" {
@@ -22,6 +17,11 @@ variable "components" {
   validation {
     condition     = contains(["", "foundationdb", "foundationdb,inferadb"], join(",", var.components))
     error_message = "`components` must be empty, `[\"foundationdb\"]` or `[\"foundationdb\", \"inferadb\"]`. The folder alone selects the other components."
+  }
+
+  validation {
+    condition     = var.cloud != "gcp" || length(var.components) == 0 || !contains(["production", "staging"], var.profile)
+    error_message = "On Google Cloud, the module cannot create the key for FoundationDB's backups. For `staging` and `production`, use `flux inferadb init`."
   }
 }
 
@@ -39,12 +39,17 @@ variable "accepted_bugs" {
 }
 
 variable "cloud" {
-  description = "`aws`, `digitalocean`, `docker` or `gcp`. It must be the cloud of the folder in `flux.path`. On AWS, also call the module `workload-roles`."
+  description = "`aws`, `digitalocean`, `docker` or `gcp`. It must be the cloud of the folder in `flux.path`. Pods need roles on AWS, and in `staging` and `production` on Google Cloud, so call `aws-platform` or `gcp-platform` there."
   type        = string
 
   validation {
     condition     = contains(["aws", "digitalocean", "docker", "gcp"], var.cloud)
     error_message = "`cloud` must be `aws`, `digitalocean`, `docker` or `gcp`. On existing machines, use the resources `inferadb_cluster` and `inferadb_flux`."
+  }
+
+  validation {
+    condition     = var.cloud != "docker" || !contains(["production", "staging"], var.profile)
+    error_message = "Docker has no buckets for the backups of `staging` and `production`. Use the profile `dev`."
   }
 }
 
@@ -107,7 +112,7 @@ variable "allowed_client_cidrs" {
 }
 
 variable "domain" {
-  description = "DNS zone of the environment, in the same account. You create its records. Required for `staging` and `production`."
+  description = "DNS zone of the environment, in the same account. You create its records, except that of InferaDB on AWS. Required for `staging` and `production`."
   type        = string
   default     = null
 
@@ -122,6 +127,17 @@ variable "dns_record" {
   type        = string
   default     = "api"
   nullable    = false
+}
+
+variable "failover" {
+  description = "On AWS, the role of this region in InferaDB's DNS record: `PRIMARY` in one region, and `SECONDARY` in the others. Clients follow the healthy one, so a failover needs no change. Required with several `regions`."
+  type        = string
+  default     = null
+
+  validation {
+    condition     = var.cloud == "aws" ? var.failover != null || length(var.regions) <= 1 : var.failover == null
+    error_message = "With several regions on AWS, set `failover` to `PRIMARY` in one, and to `SECONDARY` in the others. On other clouds, leave it out."
+  }
 }
 
 variable "talos_version" {
@@ -156,6 +172,11 @@ variable "worker_pools" {
   validation {
     condition     = try(alltrue([for name in keys(var.worker_pools) : length(setsubtract(keys(var.worker_pools[name]), local.worker_pool_keys)) == 0]), false)
     error_message = "`worker_pools` must map each name to an object with some of the keys `${join("`, `", sort(local.worker_pool_keys))}`."
+  }
+
+  validation {
+    condition     = var.cloud != "gcp" || try(alltrue([for pool in var.worker_pools : try(pool.autoscaling, null) == null]), true)
+    error_message = "On Google Cloud, the module does not give the cluster autoscaler its groups. Set `count` instead of `autoscaling`."
   }
 }
 
@@ -205,25 +226,30 @@ variable "backup" {
 }
 
 variable "backup_region" {
-  description = "The cloud's region for the backups, in another city than the cluster, such as `sfo3`. Required for `staging` and `production`. It cannot change later."
+  description = "Another region of the cloud for the backups of `staging` and `production`. On DigitalOcean, it has all buckets, must be in another city, and cannot change later. On AWS, it has the replica of FoundationDB's backups: name the standby's region."
   type        = string
   default     = null
 
   validation {
-    condition     = !contains(["production", "staging"], var.profile) || try(substr(var.backup_region, 0, 3) != substr(coalesce(var.region, var.name), 0, 3), false)
+    condition     = var.cloud != "digitalocean" || !contains(["production", "staging"], var.profile) || try(substr(var.backup_region, 0, 3) != substr(coalesce(var.region, var.name), 0, 3), false)
     error_message = "Set `backup_region` to a region in another city. Otherwise, the backups would be lost with the cluster."
+  }
+
+  validation {
+    condition     = var.cloud == "digitalocean" || (var.backup_region != null) == (var.database != null)
+    error_message = "Outside of DigitalOcean, only FoundationDB's backups have a copy in another region. Set `backup_region` with `database`, and otherwise leave it out."
   }
 }
 
 variable "secret_recipients" {
-  description = "Public age keys of the people who can decrypt the snapshots of etcd. Required for `staging` and `production`."
+  description = "Public age keys of the people who can decrypt the snapshots of etcd. Required for `staging` and `production` on DigitalOcean. The other clouds encrypt their buckets."
   type        = list(string)
   default     = []
   nullable    = false
 
   validation {
-    condition     = length(var.secret_recipients) > 0 || !contains(["production", "staging"], var.profile)
-    error_message = "Set `secret_recipients`. `age-keygen` creates a key, and prints its public part."
+    condition     = (length(var.secret_recipients) > 0) == (var.cloud == "digitalocean" && contains(["production", "staging"], var.profile))
+    error_message = "Set `secret_recipients` for `staging` and `production` on DigitalOcean, and otherwise leave it out. `age-keygen` creates a key, and prints its public part."
   }
 
   validation {

@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use acceptance_macros::acceptance;
 use ipnet::Ipv4Net;
+use regex::Regex;
+use sandbox::SandboxConfig;
 use sandbox::ledger::Matcher;
 use serde_json::json;
 use tempfile::TempDir;
@@ -49,6 +51,40 @@ async fn one_apply_deploys_on_aws(kind: Kind) {
     let mut workspace = world.workspace(kind, &world.region());
     workspace.set("TF_REATTACH_PROVIDERS", reattach([&aws], kind));
     deploy(&world, workspace, "trial-on-aws").await;
+}
+
+/// Returns a world with the zone of the examples, and a workspace with a provider of HashiCorp.
+async fn with_provider(name: &'static str, kind: Kind) -> (World, Workspace, HashicorpProvider) {
+    let mut config = SandboxConfig::default();
+    config.aws.dns_zones = vec!["example.com".to_owned()];
+    let world = World::start_with(config).await;
+    let provider = HashicorpProvider::start(name, world.aws()).await;
+    let mut workspace = world.workspace(kind, &world.region());
+    for (variable, value) in world.aws().env_of_all_clouds() {
+        workspace.set(&variable, value);
+    }
+    workspace.set("TF_REATTACH_PROVIDERS", reattach([&provider], kind));
+    (world, workspace, provider)
+}
+
+#[acceptance(
+    aws,
+    slow,
+    needs = "flux-live, flux-installer, schemas, charts, terraform-provider-aws"
+)]
+async fn one_apply_deploys_production_on_aws(kind: Kind) {
+    let (world, workspace, _provider) = with_provider("aws", kind).await;
+    deploy(&world, workspace, "production-on-aws").await;
+}
+
+#[acceptance(
+    aws,
+    slow,
+    needs = "gcp, flux-live, flux-installer, schemas, charts, terraform-provider-google"
+)]
+async fn one_apply_deploys_production_on_google_cloud(kind: Kind) {
+    let (world, workspace, _provider) = with_provider("google", kind).await;
+    deploy(&world, workspace, "production-on-gcp").await;
 }
 
 const CONTROLLER_TOKEN: &str = "dop_the_token_of_the_controllers";
@@ -179,9 +215,27 @@ async fn secret(live: &Live, namespace: &str, name: &str) -> String {
     live.kubectl(&command).await
 }
 
+/// Asserts that Terraform has created each IAM role and identity provider that the cluster names.
+async fn assert_identities_exist(live: &Live, state: &str) {
+    let kinds = "helmreleases,serviceaccounts,cronjobs,deployments,configmaps";
+    let objects = live.kubectl(&format!("get {kinds} -A -o json")).await;
+    let identity = r"arn:aws:iam::\d+:role/[\w-]+|projects/\d+/locations/global/[\w/-]+";
+    let named = Regex::new(identity).unwrap();
+    let named: BTreeSet<&str> = named.find_iter(&objects).map(|it| it.as_str()).collect();
+    println!("{named:#?}");
+    assert_eq!(
+        named.is_empty(),
+        state.contains("\"provider_type\":\"digitalocean\"")
+    );
+    for name in named {
+        assert!(state.contains(&format!("\"{name}\"")), "{name}");
+    }
+}
+
 /// Applies the root module with this name, checks the cluster, and destroys it.
 async fn deploy(world: &World, workspace: Workspace, name: &str) {
-    let like = if name == "production" {
+    let is_production = name.starts_with("production");
+    let like = if is_production {
         "staging-nyc1"
     } else {
         "trial-nyc1"
@@ -203,18 +257,18 @@ async fn deploy(world: &World, workspace: Workspace, name: &str) {
             "{role}"
         );
     }
-    if name == "production" {
-        let bucket = "-n hello get schedules -o jsonpath={..backend.s3.bucket}";
+    if is_production {
+        let bucket = "-n hello get schedules -o jsonpath={..backend.*.bucket}";
         let bucket = live.kubectl(bucket).await;
-        let inventory = world.inventory().await;
+        let state = workspace.show_state().await.unwrap().to_string();
         assert!(
-            inventory
-                .of("bucket")
-                .iter()
-                .any(|other| other.name == bucket),
+            state.contains(&format!("\"bucket\":\"{bucket}\"")),
             "{bucket}"
         );
-        secret(&live, "hello", "volume-backups-key").await;
+        if name == "production" {
+            secret(&live, "hello", "volume-backups-key").await;
+        }
+        assert_identities_exist(&live, &state).await;
         example.edit("{ hello = {} }", "{}");
         (workspace.plan().await.unwrap().fails()).says(&["disagrees about `APP_NAMES`"]);
         example.edit("= {}", "= { hello = {} }");
@@ -301,11 +355,34 @@ async fn one_apply_deploys_inferadb_on_aws(kind: Kind) {
 )]
 async fn one_apply_deploys_inferadb_with_a_standby(kind: Kind) {
     let world = World::start().await;
-    let active = start_cluster(&half(&world, 0), "staging-nyc1").await;
-    let standby = start_cluster(&half(&world, 1), "staging-sfo1").await;
     let workspace = world.workspace(kind, &world.region());
-    let example = Example::copy(&world, workspace, "inferadb-production").await;
-    example.edit("10.61.0.0/16", &half(&world, 1));
+    let id = "production/digitalocean/nyc1/nyc1/production-nyc1";
+    deploy_with_standby(&world, workspace, "inferadb-production", (id, "sfo3")).await;
+}
+
+#[acceptance(
+    aws,
+    slow,
+    needs = "flux-live, flux-installer, schemas, charts, terraform-provider-aws"
+)]
+async fn one_apply_deploys_inferadb_with_a_standby_on_aws(kind: Kind) {
+    let (world, workspace, _provider) = with_provider("aws", kind).await;
+    let id = "production/aws/us-east-1/nyc1/production-nyc1";
+    let name = "inferadb-production-on-aws";
+    deploy_with_standby(&world, workspace, name, (id, "sfo1")).await;
+}
+
+/// `id` is that of the active cluster, and `second` the name of the standby's region.
+async fn deploy_with_standby(
+    world: &World,
+    workspace: Workspace,
+    name: &str,
+    (id, second): (&str, &str),
+) {
+    let active = start_cluster(&half(world, 0), "staging-nyc1").await;
+    let standby = start_cluster(&half(world, 1), "staging-sfo1").await;
+    let example = Example::copy(world, workspace, name).await;
+    example.edit("10.61.0.0/16", &half(world, 1));
     example.accept_bugs().await;
     example.apply().await;
     for (live, is_active) in [(&active, true), (&standby, false)] {
@@ -314,7 +391,11 @@ async fn one_apply_deploys_inferadb_with_a_standby(kind: Kind) {
             is_active
         );
         assert_eq!(is_available(live, "fdb-dr", "dr-agent").await, !is_active);
-        secret(live, "inferadb", "backup-keys").await;
+        let state = example.workspace.show_state().await.unwrap().to_string();
+        assert_identities_exist(live, &state).await;
+        if id.contains("digitalocean") {
+            secret(live, "inferadb", "backup-keys").await;
+        }
     }
     for name in ["control", "engine", "foundationdb-ca"] {
         let first = secret(&active, "secret-store", name).await;
@@ -325,16 +406,13 @@ async fn one_apply_deploys_inferadb_with_a_standby(kind: Kind) {
     }
 
     // Only a failover changes a role, whatever the configuration says.
-    example.edit(
-        "active_region        = \"nyc1\"",
-        "active_region = \"sfo3\"",
-    );
+    let configured = |region: &str| format!("= \"{region}\"\n  secrets_region");
+    example.edit(&configured("nyc1"), &configured(second));
     example.apply().await;
     assert!(is_available(&active, "inferadb", "inferadb-control").await);
     assert!(!is_available(&standby, "inferadb", "inferadb-control").await);
 
-    // The plugin needs no checkout. With one context, it finds the other region through the cloud.
-    let id = "production/digitalocean/nyc1/nyc1/production-nyc1";
+    // The plugin needs no checkout.
     let home = tempfile::tempdir().unwrap();
     let plugin = async |line: &str| {
         let mut command = tokio::process::Command::new(built("flux-inferadb"));
@@ -346,12 +424,16 @@ async fn one_apply_deploys_inferadb_with_a_standby(kind: Kind) {
     let added = plugin(&format!("kubeconfig {id}")).await;
     assert!(added.contains("production-nyc1` is the current"), "{added}");
     let access = format!(
-        "--kubeconfig production-nyc1={} --kubeconfig production-sfo3={}",
+        "--kubeconfig production-nyc1={} --kubeconfig production-{second}={}",
         active.kubeconfig, standby.kubeconfig
     );
     let status = plugin(&format!("status production {access}")).await;
     println!("{status}");
-    for text in ["production-nyc1", "production-sfo3", "standby"] {
+    for text in [
+        "production-nyc1",
+        &format!("production-{second}"),
+        "standby",
+    ] {
         assert!(status.contains(text), "{text}");
     }
 
@@ -364,7 +446,7 @@ async fn one_apply_deploys_inferadb_with_a_standby(kind: Kind) {
     standby
         .kubectl(&format!("{wait}=condition=Available"))
         .await;
-    example.edit("active_region = \"sfo3\"", "active_region = \"nyc1\"");
+    example.edit(&configured(second), &configured("nyc1"));
     example.apply().await;
     assert!(is_available(&standby, "inferadb", "inferadb-control").await);
 }

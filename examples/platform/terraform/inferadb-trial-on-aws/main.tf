@@ -15,11 +15,10 @@ variable "secrets" {
 }
 
 module "platform" {
-  source = "git::REPOSITORY//terraform/modules/platform?ref=COMMIT"
+  source = "git::REPOSITORY//terraform/modules/aws-platform?ref=COMMIT"
 
   name       = "nyc1"
   profile    = "trial"
-  cloud      = "aws"
   cidr_block = "10.60.0.0/16"
 
   components    = ["foundationdb", "inferadb"]
@@ -40,18 +39,6 @@ module "platform" {
     "flux-system"          = { username = "git", password = var.secrets.git_token }
     "secret-store/webhook" = { url = var.secrets.webhook_url }
   }
-}
-
-# The role with which the cluster creates volumes. The provider `aws` needs any region in AWS_REGION.
-module "roles" {
-  source = "git::REPOSITORY//terraform/modules/workload-roles?ref=COMMIT"
-
-  environment       = module.platform.workload_identity.environment
-  region            = module.platform.workload_identity.region
-  provider_region   = module.platform.workload_identity.provider_region
-  cluster_name      = module.platform.workload_identity.cluster_name
-  oidc_provider_arn = module.platform.workload_identity.oidc_provider_arn
-  autoscaling       = false
 }
 
 output "region" {

@@ -41,7 +41,9 @@ struct Member {
     provider_region: String,
     dns_address: Ipv4Addr,
     backup_bucket: Option<String>,
+    /// The region of that bucket, unless it is the cluster's own.
     backup_region: Option<String>,
+    backup_replica: Option<String>,
 }
 
 /// What the cluster's folder decides, and the module does not know.
@@ -79,7 +81,8 @@ impl Description {
         let place = CloudRegion::named(self.cloud, &member.provider_region).map_err(invalid)?;
         let home = Home::on(self.cloud);
         let bucket = || {
-            let region = member.backup_region.clone()?;
+            let region = member.backup_region.as_ref();
+            let region = region.unwrap_or(&place.provider_region).clone();
             Some(Bucket {
                 name: member.backup_bucket.clone()?,
                 host: home?.bucket_host(&region),
@@ -88,7 +91,7 @@ impl Description {
         };
         let database = || Database {
             backup_bucket: bucket(),
-            backup_replica: None,
+            backup_replica: member.backup_replica.clone(),
         };
         let services = || Services {
             dns_record: self.dns_record.clone(),
@@ -107,7 +110,7 @@ impl Description {
             home,
             account: self.account.clone(),
             home_region: home.map(|_| place.provider_region.clone()),
-            provider_region: place.provider_region,
+            provider_region: place.provider_region.clone(),
             secrets_region: None,
             permanent_clusters: members.map(|it| it.cluster.clone()).collect(),
             dns_address: member.dns_address,

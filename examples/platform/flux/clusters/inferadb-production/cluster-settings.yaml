@@ -39,7 +39,6 @@ data:
   FDB_AGENT_REPOSITORY: "ghcr.io/inferadb/deploy/fdb-agent"
   FDB_AGENT_TAG: "COMMIT"
   FDB_REDUNDANCY_MODE: "double"
-  FDB_BACKUP_REPLICA: ""
   FDB_BACKUP_KEPT_SINCE: "0"
   GATE_URL: "https://${DNS_RECORD}.${DNS_ZONE}/healthz"
   APP_REGISTRIES: "[]"

@@ -13,8 +13,8 @@ use test_support::repository;
 use super::homes::PEOPLE;
 use super::user::User;
 
-/// Keys of `cluster-settings` that depend on the region, and that the module does not set. Only
-/// the components of a home read them.
+/// Keys of `cluster-settings` that depend on the region, and that only the components of a home
+/// read. The module sets those that its folders need.
 const HOME_KEYS: [&str; 4] = [
     "AWS_REGION",
     "BUCKET_HOST",
@@ -25,9 +25,12 @@ const HOME_KEYS: [&str; 4] = [
 const INFERADB: &str = "foundationdb,inferadb";
 const SETTINGS_SOURCE: &str = "      - kind: ConfigMap\n        name: cluster-settings\n";
 /// What the first region's folder spells out, and the variables for it.
-const VARIABLES: [(&str, &str); 4] = [
+const VARIABLES: [(&str, &str); 7] = [
     ("idb-000000004a17-production-nyc1", "${BUCKET_PREFIX}"),
+    ("idb-123456789012-production-nyc1", "${BUCKET_PREFIX}"),
+    ("production-nyc1-pv", "${ENVIRONMENT}-${REGION}-pv"),
     (" sfo3.", " ${BACKUP_REGION}."),
+    (".us-east-1.", ".${BACKUP_REGION}."),
     ("api.example.com", "${DNS_RECORD}.${DNS_ZONE}"),
     ("roles/active", "roles/${DATABASE_ROLE}"),
 ];
@@ -71,11 +74,11 @@ fn settings_for_module(text: &str, options: &str) -> String {
     } else {
         ""
     };
-    let has_backups = text.contains("BACKUP_COPIES_BUCKET");
+    let has_backups = text.contains(r#"PROFILE: "production""#);
     let mut keys = keys_of_module("of_region");
     keys.extend(HOME_KEYS.map(str::to_owned));
     if has_backups {
-        keys.extend(keys_of_module("of_backups"));
+        keys.extend(["of_backups", "of_copies"].map(keys_of_module).concat());
     }
     if has_backups && !components.is_empty() {
         keys.extend(keys_of_module("of_database"));
@@ -155,7 +158,9 @@ fn generate(
             "create app hello --image {image} --port 9898 --host {host}"
         ));
     } else if environment == "production" {
-        user.init("production --region sfo3");
+        let is_on_aws = options.contains("--cloud aws");
+        let second = if is_on_aws { "us-west-2" } else { "sfo3" };
+        user.init(&format!("production --region {second}"));
     }
 
     let mut files = user.files();
@@ -203,23 +208,23 @@ fn the_platform_example_is_up_to_date() {
     let gcp =
         "gcp --gcp-project acme-trial --gcp-project-number 123456789012 --email ops@example.com";
     let inferadb = format!("policies,rate-limits,{INFERADB} --image-repository ghcr.io/example");
-    let production = format!("{digitalocean} --domain example.com");
-    let mut folders = vec![
-        (
-            "production".to_owned(),
-            "prod-nyc1",
-            format!("{production} --components monitoring,canaries"),
-        ),
-        (
-            "inferadb-production".to_owned(),
-            "prod-nyc1",
-            format!(
-                "{production} --size small --image-signer https://github.com/example/sign \
-                 --components monitoring,canaries,tailscale,{inferadb}"
-            ),
-        ),
-    ];
+    let mut folders = Vec::new();
     for (suffix, cloud) in [("", &*digitalocean), ("-on-aws", aws), ("-on-gcp", gcp)] {
+        let production = format!("{cloud} --domain example.com --components monitoring,canaries");
+        // The module's regions are public.
+        let routers = if suffix == "-on-aws" {
+            "--set subnet_routers=false"
+        } else {
+            ""
+        };
+        if suffix != "-on-gcp" {
+            let options = format!(
+                "{production},tailscale,{inferadb} --size small {routers} \
+                 --image-signer https://github.com/example/sign"
+            );
+            folders.push((format!("inferadb-production{suffix}"), "prod-nyc1", options));
+        }
+        folders.push((format!("production{suffix}"), "prod-nyc1", production));
         let options = format!("{cloud} --components monitoring");
         let with_inferadb = format!("{options},{inferadb}");
         folders.push((

@@ -1,0 +1,108 @@
+# The resources that need the controllers.
+apiVersion: kustomize.toolkit.fluxcd.io/v1
+kind: Kustomization
+metadata:
+  name: configs
+  namespace: flux-system
+  annotations:
+    kustomize.toolkit.fluxcd.io/prune: disabled # pruning it would delete everything it applies
+spec:
+  path: ./flux/infrastructure/production/configs
+  components:
+    - ../../../common/local-secrets/configs
+    - ../../../optional/monitoring/configs
+    - ../../../optional/letsencrypt-production/configs
+    - ../../../optional/apps/configs
+    - ../../../optional/volume-backups/configs
+    - ../../../optional/probes/with-apps/configs
+    - ../../../homes/gcp/with-domain/configs
+    - ../../../clouds/gcp/workloads
+  sourceRef: { kind: GitRepository, name: release }
+  dependsOn:
+    - name: controllers
+  interval: 1h
+  retryInterval: 1m
+  timeout: 5m
+  prune: true
+  wait: true
+  healthCheckExprs:
+    # What is already installed must not block the commit that repairs it. Alerts and `status` report it instead.
+    - apiVersion: helm.toolkit.fluxcd.io/v2
+      kind: HelmRelease
+      current: >-
+        status.conditions.exists(c, c.type == 'Ready' && (c.status == 'True' ||
+        c.status == 'False' && status.?history.orValue([]).exists(h, h.status in ['deployed', 'superseded'])))
+    # This reason stays when pods fail after their rollout.
+    - apiVersion: apps/v1
+      kind: Deployment
+      current: status.conditions.exists(c, c.reason == 'NewReplicaSetAvailable')
+    - apiVersion: cert-manager.io/v1
+      kind: Certificate
+      current: has(status.revision) || has(status.notAfter)
+    # An outage of the secret store must not stop deployments. An alert reports it.
+    - apiVersion: external-secrets.io/v1
+      kind: ClusterSecretStore
+      current: "true"
+    # The metrics of other regions must not block the database.
+    - apiVersion: fluxcd.controlplane.io/v1
+      kind: ResourceSet
+      current: "true"
+    # Only wait for the first copy: the Secret stays when a refresh fails.
+    - apiVersion: external-secrets.io/v1
+      kind: ExternalSecret
+      current: has(status.syncedResourceVersion) || status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')
+    # Each Certificate waits for its own issuer, and stays valid while that is down.
+    - apiVersion: cert-manager.io/v1
+      kind: ClusterIssuer
+      current: "true"
+    # Only wait for the first proxy. Without one, this condition does not change after the Gateway's creation.
+    - apiVersion: gateway.networking.k8s.io/v1
+      kind: Gateway
+      current: >-
+        status.conditions.exists(c, c.type == 'Programmed' && (c.status == 'True' ||
+        timestamp(c.lastTransitionTime) > timestamp(metadata.creationTimestamp) + duration('2m')))
+  decryption:
+    provider: sops
+    secretRef:
+      name: sops-age
+  postBuild:
+    substituteFrom:
+      - kind: ConfigMap
+        name: cluster-settings
+      - kind: ConfigMap
+        name: cluster-state
+      # The name of the load balancer in a cluster without a domain. It is not in Git, because the cloud chooses it.
+      - kind: ConfigMap
+        name: cluster-address
+        optional: true
+      # Settings that must not be in Git, which `operations` reads from the secret store. Until then, defaults apply.
+      - kind: Secret
+        name: cluster-secrets
+        optional: true
+  patches:
+    # The listeners of the app hello
+    - patch: |
+        - op: add
+          path: /spec/listeners/-
+          value:
+            allowedRoutes:
+              namespaces:
+                from: Selector
+                selector:
+                  matchExpressions:
+                  - key: kubernetes.io/metadata.name
+                    operator: In
+                    values:
+                    - hello
+                    - envoy-gateway-system
+            hostname: hello.example.com
+            name: hello.example.com
+            port: 443
+            protocol: HTTPS
+            tls:
+              certificateRefs:
+              - name: hello.example.com-tls
+              mode: Terminate
+      target:
+        kind: Gateway
+        name: public
