@@ -4,6 +4,7 @@ terraform {
   required_version = ">= 1.11"
 }
 
+# tflint-ignore: terraform_required_providers
 provider "aws" {
   region              = "us-east-1"
   allowed_account_ids = ["123456789012"]

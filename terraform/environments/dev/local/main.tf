@@ -4,6 +4,7 @@ terraform {
   required_version = ">= 1.11"
 }
 
+# tflint-ignore: terraform_required_providers
 provider "inferadb" {
   environment = "dev"
 

@@ -4,12 +4,14 @@ terraform {
   required_version = ">= 1.11"
 }
 
+# tflint-ignore: terraform_required_providers
 provider "inferadb" {
   environment         = "staging"
   allowed_account_ids = ["123456789012"]
   default_tags        = { project = "inferadb" }
 }
 
+# tflint-ignore: terraform_required_providers
 provider "aws" {
   region              = "us-west-2"
   allowed_account_ids = ["123456789012"]

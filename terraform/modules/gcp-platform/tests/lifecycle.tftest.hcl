@@ -54,3 +54,11 @@ run "each_app_gets_its_buckets" {
     error_message = "The names of buckets must not change, and must belong to this account."
   }
 }
+
+run "plan_without_changes" {
+  command = plan
+
+  variables {
+    apps = { blog = {}, shop = { postgres = true } }
+  }
+}

@@ -22,6 +22,9 @@ const LOCAL_VERSIONS: &str = if env!("CARGO_PKG_VERSION_PRE").is_empty() {
     env!("CARGO_PKG_VERSION")
 };
 
+/// TFLint looks for `required_providers` in no override file.
+const FOR_TFLINT: &str = "# tflint-ignore: terraform_required_providers";
+
 /// An entry of `required_providers`, and its block.
 pub(super) struct Provider {
     name: &'static str,
@@ -46,10 +49,8 @@ pub(super) fn root(providers: Vec<Provider>, content: Body) -> Root {
     let terraform = Body::of(&json!({ "required_version": ">= 1.11" }));
     let mut main = Body::new().block("terraform", terraform);
     for provider in providers {
-        main = main.block(
-            &format!("provider \"{}\"", provider.name),
-            provider.configuration,
-        );
+        let header = format!("{FOR_TFLINT}\nprovider \"{}\"", provider.name);
+        main = main.block(&header, provider.configuration);
     }
     Root {
         main: main.gap().append(content),
