@@ -95,6 +95,7 @@ jobs:
     env:
       DIGITALOCEAN_TOKEN: ${{ secrets.DIGITALOCEAN_TOKEN }}
       INFERADB_ENCRYPTION_KEY: ${{ secrets.INFERADB_ENCRYPTION_KEY }}
+      INFERADB_OLD_ENCRYPTION_KEY: ${{ secrets.INFERADB_OLD_ENCRYPTION_KEY }}
       TF_VAR_secrets: ${{ secrets.TF_VAR_SECRETS }}
     steps:
       - *checkout

@@ -14,6 +14,9 @@ use crate::{Error, Result};
 /// The environment variable with the user's key.
 pub const VARIABLE: &str = "INFERADB_ENCRYPTION_KEY";
 
+/// The environment variable with keys that [`VARIABLE`] has had. They only decrypt.
+pub const OLD_VARIABLE: &str = "INFERADB_OLD_ENCRYPTION_KEY";
+
 /// The value of [`VARIABLE`] in a job that only plans. Another job has the key, and applies.
 pub const WITHHELD: &str = "withheld";
 
@@ -69,6 +72,13 @@ impl EncryptionKey {
     /// If there is no valid one.
     pub fn required() -> Result<Self> {
         Self::from_environment()?.ok_or_else(|| invalid("It is not set"))
+    }
+
+    /// Returns the keys in the value of [`OLD_VARIABLE`]. Commas separate several, but one key can
+    /// have commas too.
+    fn old(list: &str) -> Vec<Self> {
+        let texts = std::iter::once(list).chain(list.split(','));
+        texts.filter_map(|text| Self::new(text).ok()).collect()
     }
 
     fn new(text: &str) -> Result<Self> {
@@ -149,14 +159,16 @@ pub fn is_encrypted(file: &[u8]) -> bool {
 /// [`Error::Denied`] without a key, [`Error::Settings`] with the wrong one, and
 /// [`Error::NewerVersion`] for another header.
 pub fn decrypt(file: &[u8], object: &str) -> Result<Zeroizing<Vec<u8>>> {
-    decrypt_with(EncryptionKey::from_environment()?.as_ref(), file, object)
+    let mut keys = Vec::from_iter(EncryptionKey::from_environment()?);
+    // Without the current key, a run could read, but would then write plain text.
+    if !keys.is_empty() {
+        let old = Zeroizing::new(std::env::var(OLD_VARIABLE).unwrap_or_default());
+        keys.extend(EncryptionKey::old(&old));
+    }
+    decrypt_with(&keys, file, object)
 }
 
-fn decrypt_with(
-    key: Option<&EncryptionKey>,
-    file: &[u8],
-    object: &str,
-) -> Result<Zeroizing<Vec<u8>>> {
+fn decrypt_with(keys: &[EncryptionKey], file: &[u8], object: &str) -> Result<Zeroizing<Vec<u8>>> {
     let Some(versioned) = file.strip_prefix(HEADER_START) else {
         return Ok(Zeroizing::new(file.to_vec()));
     };
@@ -167,16 +179,20 @@ fn decrypt_with(
             version: digits.map(char::from).collect(),
         }
     })?;
-    let key = key.ok_or_else(|| Error::Denied {
-        operation: "decryption",
-        object: object.to_owned(),
-        message: format!("the environment variable `{VARIABLE}` is not set"),
-    })?;
-    key.open(body).ok_or_else(|| Error::Settings {
+    if keys.is_empty() {
+        return Err(Error::Denied {
+            operation: "decryption",
+            object: object.to_owned(),
+            message: format!("the environment variable `{VARIABLE}` is not set"),
+        });
+    }
+    let content = keys.iter().find_map(|key| key.open(body));
+    content.ok_or_else(|| Error::Settings {
         setting: VARIABLE,
         message: format!(
             "It does not decrypt {object}. Set this environment variable to the key that the \
-             cluster was created with. If it is that key, somebody has changed the object."
+             cluster was created with. If you have changed the key, put the earlier one into \
+             `{OLD_VARIABLE}`. If it is the right key, somebody has changed the object."
         ),
     })
 }
@@ -191,17 +207,28 @@ mod tests {
         let file = key("a").encrypt(b"private key").unwrap();
         assert!(!String::from_utf8_lossy(&file).contains("private"));
         assert_ne!(file, key("a").encrypt(b"private key").unwrap());
-        let content = decrypt_with(Some(&key("a")), &file, "it").unwrap();
+        let content = decrypt_with(&[key("a")], &file, "it").unwrap();
         assert_eq!(*content, b"private key");
 
-        let without_key = decrypt_with(None, &file, "it");
+        let without_key = decrypt_with(&[], &file, "it");
         assert!(matches!(without_key, Err(Error::Denied { .. })));
-        assert!(decrypt_with(Some(&key("b")), &file, "it").is_err());
+        assert!(decrypt_with(&[key("b")], &file, "it").is_err());
         for position in HEADER.len()..file.len() {
             let mut changed = file.clone();
             changed[position] ^= 1;
-            assert!(decrypt_with(Some(&key("a")), &changed, "it").is_err());
-            assert!(decrypt_with(Some(&key("a")), &file[..position], "it").is_err());
+            assert!(decrypt_with(&[key("a")], &changed, "it").is_err());
+            assert!(decrypt_with(&[key("a")], &file[..position], "it").is_err());
+        }
+    }
+
+    #[test]
+    fn each_old_key_decrypts() {
+        let [a, b] = ["a", "b"].map(|letter| letter.repeat(32));
+        let list = format!("{a}, {b}\n");
+        for text in [&a, &b, &list] {
+            let file = EncryptionKey::new(text).unwrap().encrypt(b"old").unwrap();
+            let content = decrypt_with(&EncryptionKey::old(&list), &file, "it");
+            assert_eq!(*content.unwrap(), b"old");
         }
     }
 
@@ -209,7 +236,7 @@ mod tests {
     fn a_newer_version_is_no_plain_text() {
         let file = b"inferadb-encrypted-v2\nsealed";
         assert!(is_encrypted(file));
-        let result = decrypt_with(None, file, "it");
+        let result = decrypt_with(&[], file, "it");
         assert!(matches!(result, Err(Error::NewerVersion { version, .. }) if version == "2"));
     }
 

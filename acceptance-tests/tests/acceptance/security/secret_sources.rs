@@ -172,6 +172,37 @@ async fn a_rotation_resumes_with_a_key_that_came_later(kind: Kind) {
     assert!(new_ca.is_some() && new_ca != old_ca);
 }
 
+#[acceptance(digitalocean, slow)]
+async fn an_old_key_opens_nothing_after_a_rotation(kind: Kind) {
+    const OLD: &str = "INFERADB_OLD_ENCRYPTION_KEY";
+    let world = World::start().await;
+    let mut workspace = world.workspace(kind, &world.two_nodes(STORE));
+    workspace.apply().await.unwrap().succeeds();
+    let old_ca = issued_ca(&world, &workspace).await;
+    let mut before = Object::below(&world, "").await;
+    before.retain(|it| it.content.starts_with(b"inferadb-encrypted"));
+    assert!(before.len() >= 3);
+
+    let (_, old) = &world.env().into_iter().find(|it| it.0 == KEY).unwrap();
+    workspace.set(KEY, "n".repeat(32));
+    workspace.plan().await.unwrap().fails().says(&[OLD]);
+    workspace.set(OLD, old);
+    workspace.plan().await.unwrap().is_empty_plan();
+    let rotated = world.two_nodes(&format!("{STORE}\nca_generation = 1"));
+    write(&workspace, &rotated);
+    workspace.apply().await.unwrap().succeeds();
+
+    for Object { key, content, .. } in Object::below(&world, "").await {
+        assert!(before.iter().all(|it| it.content != content), "{key}");
+    }
+    workspace.unset(OLD);
+    workspace.plan().await.unwrap().is_empty_plan();
+    let new_ca = issued_ca(&world, &workspace).await;
+    assert!(new_ca.is_some() && new_ca != old_ca);
+    workspace.set(KEY, old);
+    assert_eq!(issued_ca(&world, &workspace).await, None);
+}
+
 #[acceptance(every_cloud, slow)]
 async fn a_cluster_without_control_plane_is_imported_and_destroyed(kind: Kind) {
     let world = World::start().await;

@@ -95,7 +95,8 @@ pub(crate) fn lost_access(environment: &str, keys: &[&KeyChange]) -> Option<Stri
     (!people.is_empty()).then(|| {
         format!(
             "{} can still decrypt today's secrets from Git's history. After the apply, rotate each \
-             secret that `flux inferadb secrets list {environment}` shows.",
+             secret that `flux inferadb secrets list {environment}` shows. The further steps are in \
+             {PAGES}/docs/operate/removing-a-person.md",
             Vec::from_iter(people).join(" and ")
         )
     })

@@ -228,6 +228,10 @@ mod tests {
                 r#"body="{\"token\":\"[redacted]\"}""#,
             ),
             (
+                "INFERADB_ENCRYPTION_KEY=0a1b2c",
+                "INFERADB_ENCRYPTION_KEY=[redacted]",
+            ),
+            (
                 "session_id=741209 /verify?token=abc&x=1",
                 "session_id=[redacted] /verify?token=[redacted]&x=1",
             ),

@@ -6,7 +6,7 @@ use regex::Regex;
 
 /// The endings of names whose values are secret. Control's session IDs count, because they are its
 /// cookies.
-const NAME: &str = r"(?i-u:password|passwd|passphrase|secret|token|credentials?|authorization|cookie|session(?:[_-]?id)?|(?:api|auth|access|private|master|routing|signing)[_.-]?key)";
+const NAME: &str = r"(?i-u:password|passwd|passphrase|secret|token|credentials?|authorization|cookie|session(?:[_-]?id)?|(?:api|auth|access|encryption|private|master|routing|signing)[_.-]?key)";
 /// The engine colors the names and the equals signs in its logs.
 const COLORS: &str = r"(?:\x1b\[[0-9;]*m)*";
 
