@@ -75,6 +75,10 @@ test-postgres: ## Test the Django guide with CloudNativePG: a release, a drain, 
 	$(if $(PROGRAMS),,$(error Set PROGRAMS to the folder of docs/develop/testing.md))
 	@$(XTASK) test --postgres '$(abspath $(PROGRAMS))'
 
+test-apps: ## Test releases and secrets of apps with flux-operator, external-secrets and Vault (PROGRAMS=folder)
+	$(if $(PROGRAMS),,$(error Set PROGRAMS to the folder of docs/develop/testing.md))
+	@$(XTASK) test --apps '$(abspath $(PROGRAMS))'
+
 test-volumes: ## Test the backups of volumes and etcd with K8up, restic and rclone; needs root (PROGRAMS=folder)
 	$(if $(PROGRAMS),,$(error Set PROGRAMS to the folder of docs/develop/testing.md))
 	@$(XTASK) test --volumes '$(abspath $(PROGRAMS))'

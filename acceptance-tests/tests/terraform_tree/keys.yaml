@@ -172,3 +172,4 @@ elsewhere:
     - private_registry
     - replicas
     - require_signatures
+    - vault

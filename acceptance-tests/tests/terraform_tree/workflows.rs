@@ -54,6 +54,7 @@ fn generate_all(provider: &str) -> (TreeCopy, BTreeMap<String, String>) {
         "admin_cidrs": ["203.0.113.7/32"],
         "digitalocean_team": "5df3e300-4a17-4e24-8b7c-20ca6c9fc25b",
         "gcp_project": "example-staging",
+        "apps": { "shop": { "follows": { "image": "ghcr.io/acme/shop", "semver": "*" } } },
     });
     tree.configure("staging", &clouds);
     tree.move_region("staging", "nyc1", ProviderType::DigitalOcean);
@@ -154,6 +155,28 @@ fn the_plugin_accepts_every_command() {
             );
         }
     }
+}
+
+#[test]
+#[ignore = "needs terraform"]
+fn a_promotion_is_proposed_in_a_branch() {
+    let (tree, files) = generate_all("github");
+    let workflow: Json =
+        serde_saphyr::from_str(&files[".github/workflows/promote-staging.yaml"]).unwrap();
+    let steps = workflow["jobs"]["promote"]["steps"].as_array().unwrap();
+    let step = steps.last().unwrap()["run"].as_str().unwrap();
+    let promote = r#"cat >/dev/null; echo "$1 2" >"$2"; echo shop:2"#;
+    tree.write("job/scripts/promote-from-staging.sh", promote);
+    let script = format!(
+        r#"cd job; git init -q --bare ../origin; git init -q -b main; git remote add origin ../origin
+        echo shop 1 >production; git add .; git -c user.name=a -c user.email=a@example.com commit -qm a
+        export APP=shop TARGET=production; gh() {{ echo "gh $1 $2"; }}
+        ({step}); git -C ../origin log --all -1 --format=%B; ({step})"#
+    );
+    let output = run_with(&tree, &script, ("flux-inferadb", "echo {}"));
+    let text = String::from_utf8_lossy(&output.stdout);
+    let end = "gh pr create\nPromote shop to production\n\nstaging runs shop:2.\n\nproduction already has shop:2.\n";
+    assert!(text.ends_with(end), "{output:?}");
 }
 
 #[test]

@@ -91,16 +91,28 @@ fn traffic_cluster(sh: &Shell, scenarios: &str, logs: &str) -> Result<()> {
 
 /// Returns the command for a test that starts real kubelets. `logs` names its folder for logs.
 pub(super) fn with_pods<'a>(sh: &'a Shell, name: &str, logs: &str) -> Result<Cmd<'a>> {
-    let root = &sh.current_dir();
-    let mut test = cmd!(
+    live_test(
         sh,
-        "acceptance-tests/tests/live/flux/isolate.sh flux-live -test.run={name}"
+        &["acceptance-tests/tests/live/flux/isolate.sh"],
+        name,
+        logs,
     )
-    .args(["-test.v", "-test.timeout=100m", "-logs", logs])
-    .env(
-        "INFERADB_PROVIDER",
-        built(sh, "terraform-provider-inferadb"),
-    );
+}
+
+/// Returns the command for a test of the program `flux-live`, after the command that wraps it.
+pub(super) fn live_test<'a>(
+    sh: &'a Shell,
+    wrapper: &[&str],
+    name: &str,
+    logs: &str,
+) -> Result<Cmd<'a>> {
+    let root = &sh.current_dir();
+    let mut test = cmd!(sh, "env {wrapper...} flux-live -test.run={name}")
+        .args(["-test.v", "-test.timeout=100m", "-logs", logs])
+        .env(
+            "INFERADB_PROVIDER",
+            built(sh, "terraform-provider-inferadb"),
+        );
     for (flag, path) in [
         ("-repository", root.clone()),
         ("-build", root.join(".build")),

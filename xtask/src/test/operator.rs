@@ -1,5 +1,5 @@
-//! `make test-operator`, `make test-postgres` and `make test-volumes`. They need programs that no
-//! package has, and are in no other tier.
+//! `make test-operator`, `make test-postgres`, `make test-apps` and `make test-volumes`. They need
+//! programs that no package has, and are in no other tier.
 
 use std::path::Path;
 
@@ -92,6 +92,22 @@ pub(super) fn run_postgres(sh: &Shell, programs: &Path) -> Result<()> {
         .args(["-patience=10m", "-postgres"])
         .arg(programs)
         .run()?)
+}
+
+pub(super) fn run_apps(sh: &Shell, programs: &Path) -> Result<()> {
+    let supplied = [
+        "external-secrets",
+        "flux-operator",
+        "flux-operator-data",
+        "vault",
+    ];
+    check_supplied(programs, &supplied, PAGE)?;
+    Build::WithoutSdks.compile(sh, &["--bins"])?;
+    for need in ["flux-live", "jq", "kustomize", "schemas"] {
+        needs::obtain(sh, need)?;
+    }
+    let test = checks::live_test(sh, &[], "TestApps", "apps")?;
+    Ok(test.arg("-app-programs").arg(programs).run()?)
 }
 
 pub(super) fn run_volumes(sh: &Shell, programs: &Path) -> Result<()> {

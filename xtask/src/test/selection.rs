@@ -35,6 +35,14 @@ pub(crate) struct Selection {
         conflicts_with = "patterns"
     )]
     pub(super) postgres: Option<PathBuf>,
+    /// Run the test of releases and secrets of apps, with the programs in this folder
+    #[arg(
+        long,
+        value_name = "FOLDER",
+        group = "suites",
+        conflicts_with = "patterns"
+    )]
+    pub(super) apps: Option<PathBuf>,
     /// Run the test of the backups of volumes, with the programs in this folder
     #[arg(
         long,

@@ -121,7 +121,7 @@ func (c *cluster) startControlPlane(talos machineConfig, overrides ...string) {
 		common = append(common, "--node-monitor-grace-period=1h") // nodes stay ready without heartbeats
 	}
 	// Nothing attaches volumes.
-	c.serve("kube-controller-manager", append(common, "--root-ca-file=ca.crt",
+	c.serve("kube-controller-manager", append(common, "--root-ca-file=ca.crt", "--service-account-private-key-file=server.key",
 		"--controllers=*,-persistentvolume-attach-detach-controller", "--flex-volume-plugin-dir="+c.path("volume-plugins"))...)
 }
 

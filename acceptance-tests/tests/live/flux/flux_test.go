@@ -127,7 +127,7 @@ func (c *cluster) fetchSource(source object) error {
 	if source.text("metadata", "labels", onLoopback) != "" {
 		return nil
 	}
-	if source.name() == "release" || strings.HasPrefix(source.text("spec", "url"), "http://127.0.0.1:") {
+	if source.name() == "release" || strings.Contains(source.text("spec", "url"), "://127.0.0.1:") {
 		return c.patch(source, object{"metadata": object{"labels": object{onLoopback: "true"}}})
 	}
 	c.note("sources that are marked ready", source.name())

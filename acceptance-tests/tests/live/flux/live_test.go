@@ -63,6 +63,11 @@ func TestClusters(t *testing.T) {
 // startCluster starts a cluster without Flux, as Terraform leaves it.
 func startCluster(t *testing.T, name string) *cluster {
 	c := newCluster(t, name)
+	c.startWithoutFlux()
+	return c
+}
+
+func (c *cluster) startWithoutFlux() {
 	talos := readMachineConfig(c.settings.text("PROFILE"))
 	c.startControlPlane(talos)
 	c.startServices()
@@ -70,14 +75,15 @@ func startCluster(t *testing.T, name string) *cluster {
 	c.startTalos(talos)
 	c.startHelm()
 	c.startOperators()
-	return c
 }
 
 // startOperators starts the stand-ins for operators whose pods run nothing.
 func (c *cluster) startOperators() {
 	c.standIn("PersistentVolumeClaim", c.provision)
 	c.startCertManager()
-	c.startExternalSecrets()
+	if *appPrograms == "" {
+		c.startExternalSecrets()
+	}
 	c.startEnvoyGateway()
 	c.startFoundationDB()
 	c.startFlagger()

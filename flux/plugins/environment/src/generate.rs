@@ -31,6 +31,7 @@ impl Environment {
         self.check_new_names()?;
         let mut texts = terraform::files(self);
         texts.extend(flux::secrets_placeholders(self));
+        texts.extend(flux::promotion_script(self));
         texts.extend(
             ci::files(self)
                 .into_iter()

@@ -4,10 +4,11 @@ use inferadb_fleet::repository::tree::Tree;
 
 const HEADER_START: &str = "# Generated from environments/";
 /// The folders that can contain files with a header.
-const FOLDERS: [&str; 6] = [
+const FOLDERS: [&str; 7] = [
     ".github",
     ".gitlab",
     "flux/clusters",
+    "scripts",
     "secrets",
     "terraform/accounts",
     "terraform/environments",

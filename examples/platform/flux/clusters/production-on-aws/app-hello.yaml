@@ -30,6 +30,10 @@ spec:
     - apiVersion: external-secrets.io/v1
       kind: ExternalSecret
       current: has(status.syncedResourceVersion) || status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')
+    # If the tags of a registry cannot be listed, an app with `follows` keeps the version that it has.
+    - apiVersion: fluxcd.controlplane.io/v1
+      kind: ResourceSetInputProvider
+      current: "true"
   postBuild:
     substitute:
       APP: hello

@@ -110,6 +110,7 @@ fn effective(values: &Json, region: &str, name: &str, settings: &Settings) -> Js
     view["regions"] = json!({ region: entry });
     view["home"] = json!(Home::of_file(values));
     set_default(&mut view, "cluster_prefix", json!(name));
+    set_default(&mut view, "vault", json!({}));
     set_default(
         &mut view,
         "bucket_prefix",

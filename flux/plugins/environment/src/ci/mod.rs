@@ -39,6 +39,7 @@ pub fn files(environment: &Environment) -> BTreeMap<String, String> {
     }
     let placeholders = placeholders
         .with("INSTALLER", &installer)
+        .with("COMMIT", include_str!("templates/promote.sh.tmpl"))
         .with(
             "CI_TOOLS",
             CI_TOOLS.trim_start_matches("# shellcheck shell=bash\n"),
@@ -103,6 +104,11 @@ fn has_drill(environment: &Environment) -> bool {
     environment.regions().iter().any(|region| region.drill)
 }
 
+fn has_follower(environment: &Environment) -> bool {
+    let mut apps = environment.settings().apps.values();
+    apps.any(|app| app.follows.is_some())
+}
+
 fn github(
     environment: &Environment,
     ci: &Ci,
@@ -163,6 +169,12 @@ fn github(
             placeholders.fill(include_str!("templates/github-drill.yaml.tmpl")),
         );
     }
+    if ci.deploy && has_follower(environment) {
+        files.insert(
+            format!(".github/workflows/promote-{name}.yaml"),
+            placeholders.fill(include_str!("templates/github-promote.yaml.tmpl")),
+        );
+    }
     // A repository with a local release already has this workflow.
     let signs = settings
         .image_signer
@@ -190,6 +202,9 @@ fn gitlab(
     }
     if ci.deploy && has_drill(environment) {
         jobs.push(include_str!("templates/gitlab-drill.yaml.tmpl"));
+    }
+    if ci.deploy && has_follower(environment) {
+        jobs.push(include_str!("templates/gitlab-promote.yaml.tmpl"));
     }
     BTreeMap::from([
         (

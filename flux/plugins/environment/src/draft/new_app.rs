@@ -5,6 +5,7 @@ use regex::Regex;
 use serde_json::{Value as Json, json};
 
 use super::file::Draft;
+use crate::environment::file_of;
 use crate::error::{EnvironmentError, Result};
 use crate::settings::{Component, NO_HEALTH_CHECK, PodSecurity, name_for};
 use crate::validation::{check_value, respell_at};
@@ -19,6 +20,9 @@ const IMAGE: &str = r"(?x)
 const PATH: &str = "^(/[A-Za-z0-9._-]+)+/?$";
 /// The group of a volume, if the user of the image is not known. Each process gets this group.
 const VOLUME_GROUP: u32 = 1000;
+
+/// The folder of `apps` with the manifests that several environments share.
+const BASE: &str = "base";
 
 /// What the user chooses about a new app.
 #[derive(Args, Clone, Debug)]
@@ -65,6 +69,10 @@ pub struct NewApp {
     /// Connect the app to the environment's FoundationDB
     #[arg(long)]
     pub database: bool,
+    /// Define the app once for staging and production, in `apps/base/NAME`. Each of them then only
+    /// has an overlay with its version [default: if that folder exists]
+    #[arg(long)]
+    pub base: bool,
 }
 
 impl Draft {
@@ -93,6 +101,7 @@ impl Draft {
             )));
         }
         self.check_options(new).map_err(usage)?;
+        let base = self.base_of(new)?;
         let mut components = self.components()?;
         if new.postgres && components.insert(Component::Postgres) {
             self.set("components", json!(components))?;
@@ -100,30 +109,38 @@ impl Draft {
         self.set(&format!("apps.{name}"), entry)?;
 
         let is_private = is_own && *self.get("private_registry") == true;
-        let template = self.template_of(new, image, is_private)?;
-        let mut files = vec![
-            ("deployment.yaml", include_str!("app/deployment.yaml.tmpl")),
-            (
-                "network-policy.yaml",
-                include_str!("app/network-policy.yaml.tmpl"),
-            ),
-        ];
-        files.extend(new.port.map(|_| {
-            if new.canary {
-                ("canary.yaml", include_str!("app/canary.yaml.tmpl"))
-            } else {
-                ("route.yaml", include_str!("app/route.yaml.tmpl"))
+        let mut template = self.template_of(new, is_private)?;
+        let Some(base) = base else {
+            template.values.push(("@IMAGE@", image));
+            return Ok(manifests(new, &template, &folder));
+        };
+        let (repository, version) = split_version(&image);
+        template.values.push(("@IMAGE@", repository.to_owned()));
+        template.values.push(("@VERSION@", version));
+        let overlay = template.fill(include_str!("app/overlay.yaml.tmpl"));
+        let mut files = vec![(format!("{folder}/kustomization.yaml"), overlay)];
+        if !self.tree.has_folder(&base) {
+            files.extend(manifests(new, &template, &base));
+        }
+        Ok(files)
+    }
+
+    /// Returns the folder that the app shares with other environments. The manifests of dev and of
+    /// a trial differ, and would leave production with one instance of PostgreSQL.
+    fn base_of(&self, new: &NewApp) -> Result<Option<String>> {
+        let folder = format!("apps/{BASE}/{}", new.name);
+        let is_taken = self.name == BASE || self.tree.has_file(&file_of(BASE));
+        let problem = match (self.profile()?.is_full(), is_taken) {
+            (true, false) => {
+                return Ok((new.base || self.tree.has_folder(&folder)).then_some(folder));
             }
-        }));
-        files.extend(
-            new.postgres
-                .then_some(("postgres.yaml", include_str!("app/postgres.yaml.tmpl"))),
-        );
-        let mut list = include_str!("app/kustomization.yaml.tmpl").to_owned();
-        list.extend(files.iter().flat_map(|(file, _)| ["  - ", file, "\n"]));
-        files.push(("kustomization.yaml", &list));
-        let file = |(file, text): &(&str, &str)| (format!("{folder}/{file}"), template.fill(text));
-        Ok(files.iter().map(file).collect())
+            _ if !new.base => return Ok(None),
+            (false, _) => "only staging and production have the same manifests",
+            (true, true) => "`apps/base` belongs to the environment `base`",
+        };
+        Err(EnvironmentError::Usage(format!(
+            "{problem}. Leave out `--base`."
+        )))
     }
 
     fn check_options(&self, new: &NewApp) -> Result<(), String> {
@@ -172,7 +189,7 @@ impl Draft {
         Ok(entry)
     }
 
-    fn template_of(&self, new: &NewApp, image: String, is_private: bool) -> Result<Template> {
+    fn template_of(&self, new: &NewApp, is_private: bool) -> Result<Template> {
         let profile = self.profile()?;
         let when = if profile.is_on_cloud() {
             "at the merge".to_owned()
@@ -203,7 +220,6 @@ impl Draft {
             values: vec![
                 ("@NAME@", new.name.clone()),
                 ("@VARIABLE@", new.name.replace('-', "_").to_uppercase()),
-                ("@IMAGE@", image),
                 ("@PORT@", new.port.unwrap_or_default().to_string()),
                 ("@HOST@", host.unwrap_or_default()),
                 ("@HEALTH@", new.health.clone()),
@@ -213,6 +229,50 @@ impl Draft {
             ],
         })
     }
+}
+
+/// Returns the paths and the texts of an app's manifests.
+fn manifests(new: &NewApp, template: &Template, folder: &str) -> Vec<(String, String)> {
+    let mut files = vec![
+        ("deployment.yaml", include_str!("app/deployment.yaml.tmpl")),
+        (
+            "network-policy.yaml",
+            include_str!("app/network-policy.yaml.tmpl"),
+        ),
+    ];
+    files.extend(new.port.map(|_| {
+        if new.canary {
+            ("canary.yaml", include_str!("app/canary.yaml.tmpl"))
+        } else {
+            ("route.yaml", include_str!("app/route.yaml.tmpl"))
+        }
+    }));
+    files.extend(
+        new.postgres
+            .then_some(("postgres.yaml", include_str!("app/postgres.yaml.tmpl"))),
+    );
+    let mut list = include_str!("app/kustomization.yaml.tmpl").to_owned();
+    list.extend(files.iter().flat_map(|(file, _)| ["  - ", file, "\n"]));
+    files.push(("kustomization.yaml", &list));
+    let file = |(file, text): &(&str, &str)| (format!("{folder}/{file}"), template.fill(text));
+    files.iter().map(file).collect()
+}
+
+/// Returns the name of an image, and the entry of kustomize's `images` for its version. That name
+/// has passed [`full_name`].
+fn split_version(image: &str) -> (&str, String) {
+    let start = image.rfind('/').unwrap_or_default();
+    let end = image[start..].find([':', '@']).unwrap_or_default();
+    let (name, version) = image.split_at(start + end);
+    let key = if version.starts_with('@') {
+        "digest"
+    } else {
+        "newTag"
+    };
+    (
+        name,
+        format!("{key}: {}", json!(version.trim_start_matches([':', '@']))),
+    )
 }
 
 /// What the files in `app` are filled with.

@@ -6,6 +6,7 @@ use serde_json::{Value as Json, json};
 use sha2::{Digest as _, Sha256};
 
 use super::cluster_settings::identity_provider;
+use super::followers;
 use super::kustomization::{Kustomization, Patches, TEMPLATES};
 use super::layers::Layers;
 use super::role::Role;
@@ -73,6 +74,9 @@ pub(super) fn text(
         let waiver = json!({ "waive.inferadb.com/patch": "They are for every role and kind" });
         own.values.push((&["metadata", "annotations"], waiver));
         own.patches = database_patches(release, role)?;
+    }
+    if let Some(follows) = &app.follows {
+        followers::connect(name, follows, &mut platform, &mut own);
     }
     let token = bucket_token(layers).filter(|_| app.postgres);
     own.patches.push(Patches::new(

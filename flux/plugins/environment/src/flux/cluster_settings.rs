@@ -3,6 +3,8 @@
 
 use std::collections::BTreeSet;
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use clouds::gcp::naming::cluster_id;
 use clouds::{ProviderType, Scope};
 use serde_json::{Value as Json, json};
@@ -48,6 +50,7 @@ pub(super) fn settings_text(environment: &Environment, region: &Region) -> Strin
         registries(settings, &environment.overlap(&region.name)),
         apps(settings, region),
         email(settings),
+        vault(settings),
     ];
     let lines = values.iter().flatten().map(|(key, value)| line(key, value));
     START.to_owned() + &lines.collect::<String>()
@@ -353,6 +356,20 @@ fn apps(settings: &Settings, region: &Region) -> Values {
     // An empty expression would match the series without a namespace.
     let names = Some(names.join("|")).filter(|names| !names.is_empty());
     vec![("APP_NAMES", json!(names.as_deref().unwrap_or("(no apps)")))]
+}
+
+fn vault(settings: &Settings) -> Values {
+    let Some(vault) = &settings.vault else {
+        return Vec::new();
+    };
+    let authority = vault.certificate_authority.as_ref();
+    let authority = authority.map(|text| STANDARD.encode(text));
+    vec![
+        ("VAULT_URL", json!(vault.url.trim_suffix('/'))),
+        ("VAULT_PORT", json!(vault.port())),
+        ("VAULT_MOUNT", json!(vault.mount)),
+        ("VAULT_CA", json!(authority)),
+    ]
 }
 
 fn email(settings: &Settings) -> Values {

@@ -7,6 +7,7 @@
 
 mod apps;
 mod cluster_settings;
+mod followers;
 mod kustomization;
 mod layers;
 mod mirrors;
@@ -26,6 +27,7 @@ use crate::names::CLUSTER_SETTINGS;
 use crate::settings::Region;
 
 use cluster_settings::settings_text;
+pub(crate) use followers::promotion_script;
 use kustomization::file_list;
 use layers::Layers;
 use parts::Parts;

@@ -38,6 +38,7 @@ impl Parts {
         let permanent = settings.regions.iter().filter(|region| !region.drill);
         let minor = environment.kubernetes_version(region).split('.').nth(1);
         let minor = minor.and_then(|minor| minor.parse().ok());
+        let vault = settings.vault.as_ref();
         let derived = [
             (profile.as_str(), true),
             ("cloud", profile.is_on_cloud()),
@@ -76,6 +77,12 @@ impl Parts {
                     && (has_inferadb || settings.image_signer.is_some()),
             ),
             ("private-registry", settings.private_registry),
+            ("vault", vault.is_some()),
+            (
+                "vault-ca",
+                vault.is_some_and(|it| it.certificate_authority.is_some()),
+            ),
+            ("keys-in-vault", settings.has_inferadb_in_vault()),
         ];
         let derived = derived
             .into_iter()
@@ -103,6 +110,8 @@ impl Parts {
             ("health-check", app.health().is_some()),
             ("database-client", app.database),
             ("postgres-client", app.postgres),
+            ("vault-client", app.vault),
+            ("follower", app.follows.is_some()),
             ("volume-backup-client", has_volume_bucket),
             ("buckets", app.postgres || has_volume_bucket),
             ("baseline", app.pod_security == PodSecurity::Baseline),
@@ -163,6 +172,7 @@ impl Parts {
 /// On Docker, the smallest platform has no secrets. The plugin writes those of apps itself.
 fn needs_secret_store(settings: &Settings) -> bool {
     settings.profile.is_on_cloud()
+        || settings.vault.is_some()
         || settings
             .components
             .iter()

@@ -8,6 +8,7 @@ use inferadb_fleet::repository::tree::Tree;
 use inferadb_go_compat::yaml;
 use serde_json::json;
 
+use super::followers;
 use crate::environment::Environment;
 use crate::error::Result;
 use crate::settings::{PinnedRelease, Region};
@@ -96,6 +97,11 @@ pub(super) fn instance(
     }
     if let Some(certificates) = &settings.ca_certificates {
         text += &WITH_PRIVATE_CA.replace("CERTIFICATES", &json!(certificates).to_string());
+    }
+    if let Some(patch) = followers::root_patch(environment, region) {
+        let item = yaml::emit(&json!([patch]));
+        text += "      # Only the Kustomizations of apps with `follows` get variables.\n";
+        text.extend(item.lines().flat_map(|line| ["      ", line, "\n"]));
     }
     let path = environment.cluster_folder(region);
     let sync = if let Some(address) = registry_address(region) {

@@ -122,6 +122,16 @@ pub struct App {
     #[schemars(extend("uniqueItems" = true))]
     #[change(Ordered(Order::Secrets))]
     pub secrets: Vec<String>,
+    /// Whether its Secret `env` comes from `vault` instead of the home's store. Defaults to `false`.
+    #[serde(default)]
+    #[schemars(extend("x-format" = 4))]
+    #[change(Free)]
+    pub vault: bool,
+    /// Image whose newest tag it runs, without a commit. Not for the profile `production`. Defaults
+    /// to none.
+    #[schemars(extend("x-format" = 4))]
+    #[change(Free)]
+    pub follows: Option<Follows>,
     /// Pod Security Standard of its namespace. `baseline` admits images that start as root. Defaults
     /// to `restricted`.
     #[serde(default)]
@@ -141,6 +151,25 @@ pub struct App {
     #[serde(default)]
     #[change(Free)]
     pub cluster_admin: bool,
+}
+
+/// The tags of an image that an app follows.
+#[keys]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[schemars(deny_unknown_fields)]
+pub struct Follows {
+    /// Name of the image in the app's manifests, with its registry and without a tag.
+    #[schemars(pattern(formats::IMAGE_REPOSITORY), example = &"ghcr.io/example/shop")]
+    #[change(Free)]
+    pub image: String,
+    /// Range of semantic versions, of which the highest runs. Set it or `tags`.
+    #[schemars(length(min = 1), example = &">=1.0.0")]
+    #[change(Free)]
+    pub semver: Option<String>,
+    /// Regular expression for the tags. Without `semver`, the last in alphabetical order runs.
+    #[schemars(length(min = 1), example = &"^main-[0-9]{10}-")]
+    #[change(Free)]
+    pub tags: Option<String>,
 }
 
 /// A level of Kubernetes' Pod Security Standards.

@@ -24,6 +24,7 @@ use super::region::{self, Region};
 use super::release::Release;
 use super::risk_name::Risk;
 use super::scope::Scope;
+use super::vault::Vault;
 use super::workload::{Database, ImageTags, KnownBug, Replicas};
 
 /// The format of the files that this plugin writes. The GitOps tree has the number, so that the
@@ -177,6 +178,10 @@ pub struct Settings {
     /// Identity provider with which people log in to Kubernetes. Defaults to none.
     #[change(Free)]
     pub oidc: Option<Oidc>,
+    /// Vault, from which apps and InferaDB can get their secrets. Defaults to none.
+    #[schemars(extend("x-format" = 4))]
+    #[change(Free)]
+    pub vault: Option<Vault>,
     /// ARN of the policy that limits all IAM roles. Defaults to the one in terraform/accounts.
     #[schemars(pattern("^arn:[a-z-]+:iam::[0-9]{12}:policy/[A-Za-z0-9+=,.@_/-]+$"))]
     #[schemars(example = &"arn:aws:iam::123456789012:policy/example")]
@@ -357,6 +362,11 @@ fn name_servers() -> serde_json::Value {
 }
 
 impl Settings {
+    /// Returns whether InferaDB's keys are in Vault instead of the home's store.
+    pub fn has_inferadb_in_vault(&self) -> bool {
+        self.vault.as_ref().is_some_and(|vault| vault.inferadb)
+    }
+
     /// Returns whether the file lists a component.
     pub fn has(&self, component: Component) -> bool {
         self.components.contains(&component)

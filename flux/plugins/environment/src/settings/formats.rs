@@ -23,6 +23,8 @@ pub(crate) const VERSION: &str = r"^[0-9]+\.[0-9]+\.[0-9]+(-[A-Za-z0-9.-]+)?$";
 pub(crate) const URL: &str =
     r"^(https://[A-Za-z0-9.-]+|http://127\.0\.0\.1)(:[0-9]+)?(/[A-Za-z0-9._~%/-]*)?$";
 pub(crate) const HTTPS_URL: &str = r"^https://[A-Za-z0-9.-]+(:[0-9]+)?(/[A-Za-z0-9._~%/-]*)?$";
+pub(crate) const HTTPS_ORIGIN: &str = r"^https://[A-Za-z0-9.-]+(:[1-9][0-9]{0,4})?/?$";
+pub(crate) const MOUNT: &str = "^[A-Za-z][A-Za-z0-9_-]*(/[A-Za-z0-9_-]+)*$";
 pub(crate) const CLAIM: &str = "^[A-Za-z0-9][A-Za-z0-9._:@/-]*$";
 pub(crate) const SIGNER: &str =
     r"^(https://|[A-Za-z0-9][A-Za-z0-9._+-]*@)[A-Za-z0-9._~:@+/-]*[A-Za-z0-9]$";

@@ -25,12 +25,13 @@ mod risk;
 mod risk_name;
 mod schema;
 mod scope;
+mod vault;
 mod workload;
 
 pub use alerts::{Alerts, Email};
 pub use app::{
-    App, PLATFORM_NAMESPACES, PodSecurity, Quota, health_path, listener_of, name_for, record_name,
-    secret_of,
+    App, Follows, PLATFORM_NAMESPACES, PodSecurity, Quota, health_path, listener_of, name_for,
+    record_name, secret_of,
 };
 pub use attributes::Attributes;
 pub use change::{Change, Order, Way};
@@ -50,6 +51,7 @@ pub use risk::Unaccepted;
 pub use risk_name::Risk;
 pub use schema::schema;
 pub use scope::Scope;
+pub use vault::Vault;
 pub use workload::{Database, ImageTags, KnownBug, ReplicaRange, Replicas};
 
 pub(crate) use app::{NO_HEALTH_CHECK, hosts_overlap};

@@ -4,8 +4,8 @@ use clouds::ProviderType;
 
 use crate::homes::{MAX_BUCKET_NAME, app_bucket};
 use crate::settings::{
-    App, Checked, Component, PLATFORM_NAMESPACES, Problem, Settings, hosts_overlap, record_name,
-    require,
+    App, Checked, Component, PLATFORM_NAMESPACES, Problem, Profile, Settings, hosts_overlap,
+    record_name, require,
 };
 
 /// A Gateway has at most 64 listeners, and the platform needs up to four.
@@ -50,6 +50,8 @@ pub(super) fn check(environment: &str, settings: &Settings) -> Checked {
             "the environment has no PostgreSQL operator. Add `postgres` to `components`, or pass \
              `--with postgres` to `init`.",
         )?;
+        check_vault(settings, name, app)?;
+        check_follows(settings, name, app)?;
         check_regions(settings, name, app)
             .map_err(|why| Problem::new(&["apps", name, "regions"], why))?;
         let regions = settings.regions.iter();
@@ -101,6 +103,40 @@ pub(super) fn check(environment: &str, settings: &Settings) -> Checked {
         taken.len() <= MAX_HOSTS,
         &["apps"],
         format!("the gateway can serve at most {MAX_HOSTS} hosts. Use a wildcard for some."),
+    )
+}
+
+fn check_vault(settings: &Settings, name: &str, app: &App) -> Checked {
+    require(
+        !app.vault || settings.vault.is_some(),
+        &["apps", name, "vault"],
+        "the environment has no Vault. Set `vault.url`.",
+    )?;
+    require(
+        !app.vault || app.secrets.is_empty(),
+        &["apps", name, "secrets"],
+        "no command writes to Vault. Put these variables there, and remove `secrets`.",
+    )
+}
+
+fn check_follows(settings: &Settings, name: &str, app: &App) -> Checked {
+    let Some(follows) = &app.follows else {
+        return Ok(());
+    };
+    require(
+        settings.profile != Profile::Production,
+        &["apps", name, "follows"],
+        "production only runs the versions in Git. Follow the tags in staging, and promote them.",
+    )?;
+    require(
+        follows.semver.is_some() || follows.tags.is_some(),
+        &["apps", name, "follows"],
+        "set `semver` or `tags`, which say which tag is the newest.",
+    )?;
+    require(
+        (follows.tags.as_ref()).is_none_or(|tags| regex::Regex::new(tags).is_ok()),
+        &["apps", name, "follows", "tags"],
+        "this is no regular expression. Use one such as `^main-`.",
     )
 }
 

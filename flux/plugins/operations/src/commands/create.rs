@@ -42,6 +42,10 @@ enum Kind {
   flux inferadb create app shop --env production --image ghcr.io/example/shop:1.0.0 --port 8080 \\
     --host example.com --host www.example.com
 
+  # Define an app once, and give each environment its own version
+  flux inferadb create app shop --env staging --base --image ghcr.io/example/shop:1.1.0
+  flux inferadb create app shop --env production --image ghcr.io/example/shop:1.0.0
+
   # Add a worker, which gets no requests
   flux inferadb create app mailer --image ghcr.io/example/mailer:1.0.0 --secret SMTP_PASSWORD
 

@@ -246,7 +246,9 @@ fn need(run: &Run<'_>, key: &str) -> Result<Need> {
     let has_routers = |region| settings.routed_network(region).is_some();
     let has_tailscale = settings.has(Component::Tailscale);
     let (need, is_used) = match key {
-        "engine" | "control" if !settings.has_inferadb() => return Ok(Need::Unused),
+        "engine" | "control" if !settings.has_inferadb() || settings.has_inferadb_in_vault() => {
+            return Ok(Need::Unused);
+        }
         "foundationdb-ca" | "fdb-dr" if !settings.has_database() => return Ok(Need::Unused),
         "dns" => (
             Need::Required,

@@ -98,12 +98,20 @@ fn some_environment_selects_each_folder() {
         let user = user_with_mistakes();
         let options = format!(
             "--components {IN_EVERY_PROFILE},{ONLY_IN_FULL} --image-repository ghcr.io/acme \
-             --image-signer https://github.com/acme/sign --set private_registry=true {ALERTS} {}",
+             --image-signer https://github.com/acme/sign --set private_registry=true {ALERTS} {} \
+             --set vault.url=https://vault.example.com --set vault.inferadb=true",
             app_with_host(r#"shop.example.com","shop.example.org"#)
         );
         user.init_for_apps("production", home, &options);
         selected.extend(selected_in(user.repo.path()));
     }
+    let user = user_with_mistakes();
+    let options = r#"--components --set private_registry=true --image-repository ghcr.io/acme
+        --set vault.url=https://vault.example.com --set apps.shop.vault=true
+        --set vault.certificate_authority="-----BEGIN\u0020CERTIFICATE-----AA-----END\u0020CERTIFICATE-----"
+        --set apps.shop.follows={"image":"ghcr.io/acme/shop","semver":"*"}"#;
+    user.init_for_apps("staging", "aws", options);
+    selected.extend(selected_in(user.repo.path()));
     let user = user_with_mistakes();
     user.init(&format!(
         "qa --profile dev --set release={} --components {IN_EVERY_PROFILE} {ALERTS} {} \

@@ -18,7 +18,12 @@ fn each_key_reaches_an_object() {
     let before = user.objects("qa-fra1");
     let options: String = cases()
         .iter()
-        .map(|(key, case)| format!(" --set {key}={}", case[0]))
+        .map(|(key, case)| {
+            format!(
+                " --set {key}={}",
+                case[0].to_string().replace(' ', "\\u0020")
+            )
+        })
         .collect();
     user.init(&format!("qa --force{options}"));
     user.edit(

@@ -133,7 +133,7 @@ pub(super) async fn run(args: &RotateArgs) -> Result<Status> {
         ))
         .next(format!(
             "Check that your credentials are for its account, or run `flux inferadb \
-             bootstrap {environment}`."
+             bootstrap {environment}`. With `vault.inferadb`, change InferaDB's keys in Vault."
         ))
     })?;
     let (properties, versions, result): (Vec<String>, _, _) = if let Some(values) = values {

@@ -163,6 +163,13 @@ async fn check_names(args: &SetArgs) -> Result<()> {
             Error::new(format!("{} has no app `{}`", args.environment, args.app)).next(next),
         );
     };
+    if let Some(vault) = environment.settings().vault.as_ref().filter(|_| app.vault) {
+        let next = format!(
+            "Run `vault kv patch -mount={} {}/{}/env VARIABLE=-`.",
+            vault.mount, args.environment, args.app
+        );
+        return Err(Error::new(format!("the secrets of {} are in Vault", args.app)).next(next));
+    }
     match app
         .secrets
         .iter()

@@ -5,6 +5,8 @@ mod findings;
 mod manifests;
 mod postgres;
 mod pull_requests;
+mod vault;
+mod versions;
 mod volumes;
 
 use super::user::User;
