@@ -35,6 +35,7 @@ kms.create_alias(AliasName='alias/{bucket}', TargetKeyId=kms.create_key()['KeyMe
         tree.configure("trial", &json!({ "state_encryption": is_encrypted }));
         let main = "resource \"terraform_data\" \"this\" { input = \"planted-secret\" }\n";
         tree.write(&path, &format!("{header}\n{main}"));
+        tree.write(&format!("terraform/{ROOT}/providers_override.tf"), header);
         tree.use_backend("trial", ROOT).await;
         tree.run(ROOT, &["plan", "-out=plan"]).await.succeeds();
         tree.apply(ROOT, &["plan"]).await.succeeds();

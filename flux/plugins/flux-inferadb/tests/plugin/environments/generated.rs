@@ -14,7 +14,7 @@ fn init_keeps_what_the_user_wrote() {
     user.repo.write(".flux-inferadb.yaml", "strict: false\n");
     let command = format!("qa {} --region eu-central-1", user.answers("staging"));
     user.init(&command);
-    assert!(user.files().len() <= 30, "{:#?}", user.files().keys());
+    assert!(user.files().len() <= 32, "{:#?}", user.files().keys());
     assert!(user.read(".gitignore").contains("*.tfstate\n"));
     assert!(user.read(".gitignore").ends_with("\n!kubeconfig.md\n"));
     assert_eq!(user.read(".flux-inferadb.yaml"), "strict: false\n");

@@ -1,8 +1,11 @@
 #!/bin/sh
-# A provider without credentials. It only confirms its version.
-if grep -q CheckVersion; then
-  echo '{"Ok": null}'
-else
-  echo 'error: the test has no credentials' >&2
-  exit 1
-fi
+# A provider without credentials. It confirms its version, and lets the real one check values.
+request=$(cat)
+case $request in
+  *CheckVersion*) echo '{"Ok": null}' ;;
+  *CheckConfigs*) printf %s "$request" | "$REAL_PROVIDER" "$@" ;;
+  *)
+    echo 'error: the test has no credentials' >&2
+    exit 1
+    ;;
+esac
