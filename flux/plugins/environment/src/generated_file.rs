@@ -1,8 +1,7 @@
 //! A file that a command writes, and the header that says which environment owns it.
 
-use inferadb_fleet::repository::tree::Tree;
+use inferadb_fleet::repository::tree::{GENERATED, Tree};
 
-const HEADER_START: &str = "# Generated from environments/";
 /// The folders that can contain files with a header.
 const FOLDERS: [&str; 7] = [
     ".github",
@@ -46,9 +45,7 @@ impl GeneratedFile {
 }
 
 pub(crate) fn header(environment: &str) -> String {
-    format!(
-        "{HEADER_START}{environment}.yaml by `flux inferadb init {environment}`. Do not edit.\n\n"
-    )
+    format!("{GENERATED}{environment}.yaml by `flux inferadb init {environment}`. Do not edit.\n\n")
 }
 
 /// Returns the environment that a file's header names.
@@ -56,7 +53,7 @@ pub(crate) fn source_of(text: &str) -> Option<&str> {
     Some(
         text.lines()
             .next()?
-            .strip_prefix(HEADER_START)?
+            .strip_prefix(GENERATED)?
             .split_once(".yaml")?
             .0,
     )

@@ -13,6 +13,9 @@ use crate::error::{Error, Result};
 use crate::repository::git;
 use crate::repository::source_ignore::SourceIgnore;
 
+/// The start of each file that the plugin generates. No such file has a secret.
+pub const GENERATED: &str = "# Generated from environments/";
+
 /// Files by path. Paths are relative and use `/`. A content is only read when it is needed.
 #[derive(Clone, Debug, Default)]
 pub struct Tree {

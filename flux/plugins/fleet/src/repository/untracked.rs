@@ -2,13 +2,15 @@
 //! credentials.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
+use std::io::Read as _;
 use std::path::Path;
 use std::process::Stdio;
 
 use inferadb_terminal::process::Scratch;
 
 use super::git::{UNTRACKED, enclosing_repository, git, is_valid_path, records};
-use super::tree::Tree;
+use super::tree::{GENERATED, Tree};
 use crate::error::Result;
 
 const IGNORE_FILE: &str = ".gitignore";
@@ -22,7 +24,9 @@ pub(crate) fn remove_ignored(
     listing: &mut String,
     revisions: &[&str],
 ) -> Result<BTreeSet<String>> {
-    let ignored = ignored_by(folder, listing, revisions)?;
+    let mut ignored = ignored_by(folder, listing, revisions)?;
+    // An upgrade can add a file together with its exception in `.gitignore`.
+    ignored.retain(|path| !is_generated(&folder.join(path)));
     if !ignored.is_empty() {
         let is_ignored = |record: &str| {
             let path = record.strip_circumfix(UNTRACKED, '\0');
@@ -32,6 +36,13 @@ pub(crate) fn remove_ignored(
         *listing = records.filter(|record| !is_ignored(record)).collect();
     }
     Ok(ignored)
+}
+
+fn is_generated(path: &Path) -> bool {
+    let mut start = [0; GENERATED.len()];
+    path.symlink_metadata().is_ok_and(|meta| meta.is_file())
+        && File::open(path).is_ok_and(|mut file| file.read_exact(&mut start).is_ok())
+        && start == GENERATED.as_bytes()
 }
 
 fn ignored_by(folder: &Path, listing: &str, revisions: &[&str]) -> Result<BTreeSet<String>> {

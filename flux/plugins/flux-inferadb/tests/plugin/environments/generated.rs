@@ -16,7 +16,10 @@ fn init_keeps_what_the_user_wrote() {
     user.init(&command);
     assert!(user.files().len() <= 32, "{:#?}", user.files().keys());
     assert!(user.read(".gitignore").contains("*.tfstate\n"));
-    assert!(user.read(".gitignore").ends_with("\n!kubeconfig.md\n"));
+    assert!(
+        user.read(".gitignore")
+            .ends_with("\n!kubeconfig.md\n!providers_override.tf\n")
+    );
     assert_eq!(user.read(".flux-inferadb.yaml"), "strict: false\n");
 
     user.edit(FILE, "dashboard: 1", "dashboard: 1 # ask Kim");
