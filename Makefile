@@ -79,6 +79,10 @@ test-apps: ## Test releases and secrets of apps with flux-operator, external-sec
 	$(if $(PROGRAMS),,$(error Set PROGRAMS to the folder of docs/develop/testing.md))
 	@$(XTASK) test --apps '$(abspath $(PROGRAMS))'
 
+test-egress: ## Test the hosts that an app may reach with Cilium; needs root (PROGRAMS=folder)
+	$(if $(PROGRAMS),,$(error Set PROGRAMS to the folder of docs/develop/testing.md))
+	@$(XTASK) test --egress '$(abspath $(PROGRAMS))'
+
 test-volumes: ## Test the backups of volumes and etcd with K8up, restic and rclone; needs root (PROGRAMS=folder)
 	$(if $(PROGRAMS),,$(error Set PROGRAMS to the folder of docs/develop/testing.md))
 	@$(XTASK) test --volumes '$(abspath $(PROGRAMS))'

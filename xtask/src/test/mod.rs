@@ -44,6 +44,9 @@ pub(crate) fn run(sh: &Shell, selection: &Selection) -> Result<()> {
     if let Some(programs) = &selection.apps {
         return operator::run_apps(sh, programs);
     }
+    if let Some(programs) = &selection.egress {
+        return operator::run_egress(sh, programs);
+    }
     if let Some(programs) = &selection.volumes {
         return operator::run_volumes(sh, programs);
     }

@@ -1,5 +1,4 @@
-//! `make test-operator`, `make test-postgres`, `make test-apps` and `make test-volumes`. They need
-//! programs that no package has, and are in no other tier.
+//! The tests with programs that no package has, such as `make test-operator`. They are in no tier.
 
 use std::path::Path;
 
@@ -108,6 +107,18 @@ pub(super) fn run_apps(sh: &Shell, programs: &Path) -> Result<()> {
     }
     let test = checks::live_test(sh, &[], "TestApps", "apps")?;
     Ok(test.arg("-app-programs").arg(programs).run()?)
+}
+
+pub(super) fn run_egress(sh: &Shell, programs: &Path) -> Result<()> {
+    let supplied = ["bpf", "bpftool", "cilium-agent", "cilium-cni", "clang", "crds"];
+    check_supplied(programs, &supplied, PAGE)?;
+    Build::WithoutSdks.compile(sh, &["--bins"])?;
+    let needs = "charts cni-plugins containerd coredns flux-live helm kubelet kustomize schemas";
+    for need in needs.split(' ') {
+        needs::obtain(sh, need)?;
+    }
+    let test = checks::with_pods(sh, "TestEgress", "egress")?;
+    Ok(test.arg("-cilium").arg(programs).run()?)
 }
 
 pub(super) fn run_volumes(sh: &Shell, programs: &Path) -> Result<()> {

@@ -43,6 +43,14 @@ pub(crate) struct Selection {
         conflicts_with = "patterns"
     )]
     pub(super) apps: Option<PathBuf>,
+    /// Run the test of the hosts that an app may reach, with the programs in this folder
+    #[arg(
+        long,
+        value_name = "FOLDER",
+        group = "suites",
+        conflicts_with = "patterns"
+    )]
+    pub(super) egress: Option<PathBuf>,
     /// Run the test of the backups of volumes, with the programs in this folder
     #[arg(
         long,

@@ -30,6 +30,8 @@ type cluster struct {
 	dir        string // for temporary files
 	hasPods    bool   // whether containers run: offline_test.go
 	losesNodes bool   // whether a node without heartbeats becomes unready
+	// Pairs of texts in testdata/node, and what replaces them.
+	nodeOverrides []string
 
 	ctx   context.Context
 	stop  context.CancelCauseFunc

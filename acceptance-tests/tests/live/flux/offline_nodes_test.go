@@ -26,9 +26,13 @@ func (c *cluster) startFirstNode() *realNode {
 	node := c.startRealNode("node", nodeAddress)
 	c.writeChallenges(nil)
 	c.serve("coredns", "-conf=node/Corefile")
+	c.startKubeProxy()
+	return node
+}
+
+func (c *cluster) startKubeProxy() {
 	c.serve("kube-proxy", "--kubeconfig=kubeconfig", "--hostname-override=node", "--cluster-cidr="+c.settings.text("POD_CIDR"),
 		"--conntrack-max-per-core=0", "--conntrack-tcp-timeout-established=0", "--conntrack-tcp-timeout-close-wait=0")
-	return node
 }
 
 // startFurtherNode starts a node of a pool.
@@ -44,10 +48,13 @@ func addAddress(address string) {
 	check(exec.Command("ip", "address", "add", address+"/24", "dev", "node").Run())
 }
 
+func cniPlugins() string {
+	return filepath.Join(must(filepath.EvalSymlinks(filepath.Join(*build, "bin/cnitool"))), "../../lib/cni")
+}
+
 func (c *cluster) startRealNode(name, address string, flags ...string) *realNode {
-	plugins := filepath.Join(must(filepath.EvalSymlinks(filepath.Join(*build, "bin/cnitool"))), "../../lib/cni")
-	variables := strings.NewReplacer("$DIRECTORY", c.dir, "$NAME_SERVER", nameServerAddress, "$NAME", name, "$PLUGINS", plugins, "$NODE", nodeAddress,
-		"$REGISTRY", registryAddress, "$POD_CIDR", c.settings.text("POD_CIDR"), "$DNS_ZONE", c.settings.text("DNS_ZONE"))
+	variables := strings.NewReplacer(append(slices.Clone(c.nodeOverrides), "$DIRECTORY", c.dir, "$NAME_SERVER", nameServerAddress, "$NAME", name,
+		"$PLUGINS", cniPlugins(), "$NODE", nodeAddress, "$REGISTRY", registryAddress, "$POD_CIDR", c.settings.text("POD_CIDR"), "$DNS_ZONE", c.settings.text("DNS_ZONE"))...)
 	for _, file := range must(filepath.Glob(testdata("node/*"))) {
 		write(c.path(name, filepath.Base(file)), []byte(variables.Replace(read(file))))
 	}

@@ -6,7 +6,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -25,9 +24,7 @@ var volumePrograms = flag.String("volumes", "", "absolute path of the folder wit
 
 // volumeScenario has the objects of a production with the apps `shop` and `legacy`, which runs as root.
 type volumeScenario struct {
-	*cluster
-	guide   guide
-	objects []object
+	builtScenario
 	buckets map[string]string // by the end of the name, which is also the ID of the bucket's key
 	secret  string            // of all keys
 }
@@ -47,8 +44,7 @@ func TestVolumes(t *testing.T) {
 		[]string{"create", "app", "legacy", "--image=example.com/shop:1", "--volume=/data"},
 		[]string{"init", "production", "--force", "--no-lock"})
 	c.readSettings(root, "prod-nyc1")
-	v := volumeScenario{cluster: c, guide: c.newGuide(root), buckets: map[string]string{}, secret: rand.Text()}
-	v.objects = parse(string(must(exec.Command(*plugin, "build", c.name, "--releases=never", "--repo", root).Output())))
+	v := volumeScenario{builtScenario: c.newBuiltScenario(root), buckets: map[string]string{}, secret: rand.Text()}
 	v.startSpaces()
 	v.deploy()
 
@@ -97,12 +93,6 @@ func commands(page, heading string) (text string) {
 		text += block[1]
 	}
 	return text
-}
-
-// shell runs commands, which can have the prompts of a page. No Flux runs.
-func (v volumeScenario) shell(parts ...string) {
-	v.t.Helper()
-	v.guide.run(v.t, strings.NewReplacer("\n$ flux ", "\n: ", "\n$ ", "\n").Replace("\n"+strings.Join(parts, "")))
 }
 
 // startSpaces starts the S3 server. Each key may do everything in its own bucket, and that of the copies may read the others.
@@ -180,12 +170,6 @@ func (v volumeScenario) deploy() {
 	v.shell(`for job in etcd-snapshots backup-copies; do kubectl -n $job patch cronjob $job --patch='{"spec": {"suspend": true}}'; done`)
 	v.deployApp("shop")
 	v.deployApp("legacy")
-}
-
-func (v volumeScenario) applyBuilt(isSelected func(object) bool) {
-	items := slices.DeleteFunc(slices.Clone(v.objects), func(o object) bool { return !isSelected(o) })
-	file := write(v.path("objects.json"), encode(object{"apiVersion": "v1", "kind": "List", "items": items}))
-	must(v.run("kubectl", "apply", "--server-side", "--force-conflicts", "--filename="+file))
 }
 
 func (v volumeScenario) deployApp(app string) {

@@ -54,6 +54,10 @@ pub struct NewApp {
     /// Variable whose secret value `bootstrap` or `apply` asks for; can be repeated
     #[arg(long = "secret", value_name = "VARIABLE", value_delimiter = ',')]
     pub secrets: Vec<String>,
+    /// Only let the app reach this host outside of the cluster, such as `api.stripe.com` or
+    /// `*.example.com:587`; can be repeated [default: port 443 of every host]
+    #[arg(long, value_name = "HOST", value_delimiter = ',')]
+    pub egress: Vec<String>,
     /// Give the app a PostgreSQL database in `DATABASE_URL`, and add the component `postgres`
     #[arg(long)]
     pub postgres: bool,
@@ -179,6 +183,9 @@ impl Draft {
         if new.postgres {
             entry["postgres"] = json!(true);
         }
+        if !new.egress.is_empty() {
+            entry["egress"] = new.egress.iter().map(|it| it.to_lowercase()).collect();
+        }
         if !new.secrets.is_empty() {
             entry["secrets"] = json!(new.secrets);
         }
@@ -203,6 +210,7 @@ impl Draft {
                 ("canary", new.canary),
                 ("cloud", profile.is_on_cloud()),
                 ("database", new.database),
+                ("egress", !new.egress.is_empty()),
                 ("full", profile.is_full()),
                 (
                     "health",

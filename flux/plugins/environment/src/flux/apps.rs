@@ -48,6 +48,7 @@ pub(super) fn text(
     platform
         .values
         .push((VARIABLES, variables(layers, name, app, &hosts)));
+    platform.patches.push(egress(app));
     let secrets = secrets(layers, name, &platform.name);
     let dependencies = [&platform].into_iter().chain(&secrets);
     let dependencies = dependencies.map(|it| json!({ "name": it.name })).collect();
@@ -112,6 +113,24 @@ pub(super) fn text(
         documents.push(certificate.text(release)?);
     }
     Ok(documents.join("---\n"))
+}
+
+/// Returns the patch that adds a rule for each host to the policy of `flux/optional/egress-hosts`.
+fn egress(app: &App) -> Patches {
+    let add = |(host, port): (&str, &str)| {
+        let key = if host.starts_with('*') {
+            "matchPattern"
+        } else {
+            "matchName"
+        };
+        let ports = json!([{ "ports": [{ "port": port, "protocol": "TCP" }] }]);
+        let rule = json!({ "toFQDNs": [{ key: host }], "toPorts": ports });
+        json!({ "op": "add", "path": "/spec/egress/-", "value": rule })
+    };
+    let rules: Vec<Json> = app.egress_hosts().map(add).collect();
+    let target = json!({ "kind": "CiliumNetworkPolicy", "name": "egress-hosts" });
+    let patch = json!({ "target": target, "patch": yaml::emit(&json!(rules)) });
+    Patches::new("The key `egress`", (!rules.is_empty()).then_some(patch))
 }
 
 /// Returns the Kustomization that decrypts an app's secrets, if they are in Git.

@@ -53,6 +53,7 @@ impl Parts {
             ),
             (HTTP_ISSUER, hosts().any(|it| settings.is_external(&it))),
             ("apps", apps().next().is_some()),
+            ("egress-limits", apps().any(|app| app.egress.is_some())),
             (
                 "volume-backups",
                 environment.volume_buckets(region).next().is_some(),
@@ -111,6 +112,7 @@ impl Parts {
             ("database-client", app.database),
             ("postgres-client", app.postgres),
             ("vault-client", app.vault),
+            ("egress-hosts", app.egress.is_some()),
             ("follower", app.follows.is_some()),
             ("volume-backup-client", has_volume_bucket),
             ("buckets", app.postgres || has_volume_bucket),

@@ -122,6 +122,13 @@ pub struct App {
     #[schemars(extend("uniqueItems" = true))]
     #[change(Ordered(Order::Secrets))]
     pub secrets: Vec<String>,
+    /// The only hosts outside of the cluster that it may reach, each with a port that defaults to 443.
+    /// `*` stands for one label. By default, the app's own NetworkPolicies decide.
+    #[schemars(inner(pattern(formats::EGRESS), length(max = 253)), length(max = 100))]
+    #[schemars(example = ["api.stripe.com", "*.example.com:587"])]
+    #[schemars(extend("uniqueItems" = true, "x-format" = 4))]
+    #[change(Free)]
+    pub egress: Option<Vec<String>>,
     /// Whether its Secret `env` comes from `vault` instead of the home's store. Defaults to `false`.
     #[serde(default)]
     #[schemars(extend("x-format" = 4))]
@@ -228,6 +235,12 @@ impl App {
     /// Returns the path of its health check, if it has one.
     pub fn health(&self) -> Option<&str> {
         (self.health != NO_HEALTH_CHECK && !self.hosts.is_empty()).then_some(&self.health)
+    }
+
+    /// Returns each host of `egress` with its port.
+    pub(crate) fn egress_hosts(&self) -> impl Iterator<Item = (&str, &str)> {
+        let entries = self.egress.iter().flatten();
+        entries.map(|entry| entry.split_once(':').unwrap_or((entry, "443")))
     }
 
     /// No manifest says for sure whether an app has claims, so only its quota rules them out.

@@ -52,6 +52,7 @@ pub(super) fn check(environment: &str, settings: &Settings) -> Checked {
         )?;
         check_vault(settings, name, app)?;
         check_follows(settings, name, app)?;
+        check_egress(name, app)?;
         check_regions(settings, name, app)
             .map_err(|why| Problem::new(&["apps", name, "regions"], why))?;
         let regions = settings.regions.iter();
@@ -116,6 +117,20 @@ fn check_vault(settings: &Settings, name: &str, app: &App) -> Checked {
         !app.vault || app.secrets.is_empty(),
         &["apps", name, "secrets"],
         "no command writes to Vault. Put these variables there, and remove `secrets`.",
+    )
+}
+
+fn check_egress(name: &str, app: &App) -> Checked {
+    let path = ["apps", name, "egress"];
+    require(
+        app.egress.is_none() || !app.cluster_admin,
+        &path,
+        "an app with `cluster_admin` can remove this limit. Remove one of the two keys.",
+    )?;
+    require(
+        (app.egress_hosts()).all(|(_, port)| port.parse::<u16>().is_ok()),
+        &path,
+        "a port is above 65535. Correct it.",
     )
 }
 

@@ -1,7 +1,7 @@
 //! Objects of an app that would undo a policy of the platform, or that one refuses.
 
 use inferadb_fleet::checks::Subject;
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 
 use super::{App, Obstacle, items};
 
@@ -49,6 +49,14 @@ fn problem(app: &App<'_, '_>, object: &Json) -> Option<(&'static str, String)> {
              `spec.mergeType` to `StrategicMerge`, or set `spec.timeout.http.requestTimeout`."
                 .to_owned(),
         ),
+        "NetworkPolicy" | "CiliumNetworkPolicy" if lists_hosts(app) && leaves_cluster(object) => (
+            "spec.egress",
+            format!(
+                "this policy would let the app reach further hosts, so the cluster refuses it. \
+                 Remove its rules for the outside, and list the hosts in `apps.{}.egress`.",
+                app.name
+            ),
+        ),
         "RoleBinding" if app.is_tenant() && object["roleRef"]["kind"] == "ClusterRole" => {
             let role = object["roleRef"]["name"].as_str()?;
             BUILT_IN_ROLES.contains(&role).then_some(())?;
@@ -85,6 +93,23 @@ fn problem(app: &App<'_, '_>, object: &Json) -> Option<(&'static str, String)> {
             ("spec.secretStoreRef.name", message)
         }
         _ => return None,
+    })
+}
+
+fn lists_hosts(app: &App<'_, '_>) -> bool {
+    let namespace = app.platform("Namespace", app.name);
+    namespace.is_some_and(|it| it["metadata"]["labels"]["inferadb.com/egress"] == "listed")
+}
+
+/// As in the policy `app-egress`.
+fn leaves_cluster(policy: &Json) -> bool {
+    let specs = std::iter::once(&policy["spec"]).chain(items(&policy["specs"]));
+    let mut rules = specs.flat_map(|spec| items(&spec["egress"]));
+    rules.any(|rule| {
+        if policy["kind"] == "CiliumNetworkPolicy" {
+            return rule["toEntities"] != json!(["kube-apiserver"]);
+        }
+        items(&rule["to"]).next().is_none() || items(&rule["to"]).any(|it| !it["ipBlock"].is_null())
     })
 }
 

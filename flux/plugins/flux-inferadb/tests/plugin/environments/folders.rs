@@ -34,7 +34,7 @@ fn user_with_mistakes() -> User {
 
 fn app_with_host(host: &str) -> String {
     format!(
-        r#"--set apps.shop={{"hosts":["{host}"],"database":true,"postgres":true,"pod_security":"baseline"}}"#
+        r#"--set apps.shop={{"hosts":["{host}"],"database":true,"postgres":true,"egress":[],"pod_security":"baseline"}}"#
     )
 }
 

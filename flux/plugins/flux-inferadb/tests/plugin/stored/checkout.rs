@@ -105,7 +105,10 @@ impl Checkout {
             .env("HOME", self.home.path())
             .env("INFERADB_HOME", self.home.path())
             .env("INFERADB_PROVIDER", script("provider.sh"))
-            .env("REAL_PROVIDER", test_support::built("terraform-provider-inferadb"))
+            .env(
+                "REAL_PROVIDER",
+                test_support::built("terraform-provider-inferadb"),
+            )
             .env("TF_BIN", script("terraform.sh"));
         Ran::new(&command.output().unwrap())
     }

@@ -1,6 +1,7 @@
 //! Apps as people write them, on the first guide's production.
 
 mod alerts;
+mod egress;
 mod findings;
 mod manifests;
 mod postgres;
