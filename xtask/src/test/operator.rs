@@ -110,7 +110,14 @@ pub(super) fn run_apps(sh: &Shell, programs: &Path) -> Result<()> {
 }
 
 pub(super) fn run_egress(sh: &Shell, programs: &Path) -> Result<()> {
-    let supplied = ["bpf", "bpftool", "cilium-agent", "cilium-cni", "clang", "crds"];
+    let supplied = [
+        "bpf",
+        "bpftool",
+        "cilium-agent",
+        "cilium-cni",
+        "clang",
+        "crds",
+    ];
     check_supplied(programs, &supplied, PAGE)?;
     Build::WithoutSdks.compile(sh, &["--bins"])?;
     let needs = "charts cni-plugins containerd coredns flux-live helm kubelet kustomize schemas";

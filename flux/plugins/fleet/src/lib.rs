@@ -28,3 +28,4 @@ pub mod secrets;
 
 pub use cli::{Command, RepositoryArgs};
 pub use commands::{Comment, ExtraCheck, ExtraChecks, GuardedSetting, find_repository, run};
+pub use downloads::versions::is_version_range;

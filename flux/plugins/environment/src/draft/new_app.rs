@@ -123,10 +123,46 @@ impl Draft {
         template.values.push(("@VERSION@", version));
         let overlay = template.fill(include_str!("app/overlay.yaml.tmpl"));
         let mut files = vec![(format!("{folder}/kustomization.yaml"), overlay)];
-        if !self.tree.has_folder(&base) {
+        // Each environment has its own key `egress`, so the rule for the outside is in the overlay.
+        if new.egress.is_empty() {
+            let policy = template.fill(include_str!("app/outside.yaml.tmpl"));
+            files.push((format!("{folder}/outside.yaml"), policy));
+        }
+        if self.tree.has_folder(&base) {
+            self.check_base(new, &base, repository)?;
+        } else {
+            template.set("egress", true);
             files.extend(manifests(new, &template, &base));
         }
         Ok(files)
+    }
+
+    /// Fails for an option that the existing manifests would ignore, or that they need.
+    fn check_base(&self, new: &NewApp, base: &str, image: &str) -> Result<()> {
+        let texts = self.tree.files_below(base).into_iter();
+        let text: String = texts.filter_map(|file| self.tree.text(file).ok()).collect();
+        let words: Vec<&str> = text
+            .split(|it: char| it.is_whitespace() || "\"',}".contains(it))
+            .collect();
+        let has = |word: &str| words.contains(&word);
+        let port = new.port.map(|port| port.to_string());
+        let options = [
+            ("--image", has(image)),
+            ("--port", port.is_none_or(|port| has(&port))),
+            ("--volume", new.volume.as_deref().is_none_or(has)),
+            ("--user", new.user.is_none() || has("runAsUser:")),
+            ("--canary", !new.canary || has("Canary")),
+            ("--postgres", new.postgres == has("postgresql.cnpg.io/v1")),
+            ("--database", new.database == has("inferadb.com/storage:")),
+        ];
+        match options.iter().find(|(_, fits)| !fits) {
+            Some((option, _)) => Err(EnvironmentError::Usage(format!(
+                "`{option}` does not fit the manifests in `{base}`, which this environment would \
+                 share. Pass the options with which they were created, and patch the differences \
+                 in the overlay."
+            ))),
+            None => Ok(()),
+        }
     }
 
     /// Returns the folder that the app shares with other environments. The manifests of dev and of
@@ -291,6 +327,11 @@ struct Template {
 }
 
 impl Template {
+    fn set(&mut self, condition: &'static str, holds: bool) {
+        self.conditions.retain(|(name, _)| *name != condition);
+        self.conditions.push((condition, holds));
+    }
+
     fn fill(&self, template: &str) -> String {
         let mut is_included = true;
         let mut text = String::new();

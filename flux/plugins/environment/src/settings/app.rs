@@ -165,7 +165,8 @@ pub struct App {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub struct Follows {
-    /// Name of the image in the app's manifests, with its registry and without a tag.
+    /// Name of the image in the app's manifests, without a tag and with its registry, such as
+    /// `docker.io/library/nginx`.
     #[schemars(pattern(formats::IMAGE_REPOSITORY), example = &"ghcr.io/example/shop")]
     #[change(Free)]
     pub image: String,

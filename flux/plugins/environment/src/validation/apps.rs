@@ -151,7 +151,12 @@ fn check_follows(settings: &Settings, name: &str, app: &App) -> Checked {
     require(
         (follows.tags.as_ref()).is_none_or(|tags| regex::Regex::new(tags).is_ok()),
         &["apps", name, "follows", "tags"],
-        "this is no regular expression. Use one such as `^main-`.",
+        "`follows.tags` is no regular expression. Use one such as `^main-`.",
+    )?;
+    require(
+        (follows.semver.as_deref()).is_none_or(inferadb_fleet::is_version_range),
+        &["apps", name, "follows", "semver"],
+        "`follows.semver` is no range of versions. Use one such as `>=1.0.0`, or `*` for all.",
     )
 }
 

@@ -12,7 +12,7 @@ mod memo;
 pub(crate) mod oci;
 mod source;
 mod store;
-mod versions;
+pub(crate) mod versions;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

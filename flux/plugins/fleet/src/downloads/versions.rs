@@ -14,6 +14,11 @@ pub(crate) fn is_exact(text: &str) -> bool {
     split(text).is_some_and(|(numbers, _)| numbers.len() == 3)
 }
 
+/// Returns whether Flux reads a text as a range of versions.
+pub fn is_version_range(text: &str) -> bool {
+    highest(text, []).is_ok()
+}
+
 /// Returns the highest of the versions that a range contains.
 pub(super) fn highest<'v>(
     range: &str,

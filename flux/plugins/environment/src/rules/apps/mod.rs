@@ -1,6 +1,7 @@
 //! Rule `app`. It says why the manifests of one of the user's apps would not run, or get no
 //! requests. What the platform demands is read from the cluster's own objects.
 
+mod follower;
 mod operators;
 mod pods;
 mod policies;
@@ -81,6 +82,7 @@ pub(super) fn find_obstacles<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
         let apps = (subjects.iter()).filter_map(|layer| App::of(*layer, &subjects, &index));
         for app in apps.filter(|app| !cluster.fails_to_build(app.layer.object)) {
             obstacles.extend(app.forbidden_kinds());
+            obstacles.extend(follower::obstacle(&app));
             obstacles.extend(pods::obstacles(&app));
             obstacles.extend(policies::obstacles(&app));
             obstacles.extend(postgres::obstacles(&app));

@@ -61,7 +61,7 @@ fn only_a_database_that_holds_its_nodes_shrinks() {
 }
 
 #[test]
-#[ignore = "needs kustomize, schemas"]
+#[ignore = "exhaustive, needs kustomize, schemas"]
 fn a_longer_retention_is_not_applied_to_the_past() {
     let production = Production::new();
     let days_kept = || {

@@ -65,7 +65,7 @@ fn builds_generated_kustomizations_like_flux() {
 }
 
 #[test]
-#[ignore = "needs kustomize, flux-oracle"]
+#[ignore = "exhaustive, needs kustomize, flux-oracle"]
 fn builds_generated_kustomizations_like_older_versions_of_flux() {
     let (built, failed) = compare_generated(100, false);
     assert!(

@@ -116,12 +116,24 @@ impl DataKinds {
             (FLUX_KUSTOMIZE_GROUP, "Kustomization") if prunes_when_deleted(spec) => {
                 DataLoss::Possible
             }
+            (FLUX_OPERATOR_GROUP, "ResourceSet") if only_templates_a_config_map(spec) => {
+                DataLoss::None
+            }
             ("apps", "StatefulSet") | (FLUX_OPERATOR_GROUP, "ResourceSet") => DataLoss::Possible,
             _ if object.is_helm_release() && spec["suspend"] != true => DataLoss::Possible,
             _ if POSSIBLE.into_iter().any(is) => DataLoss::Possible,
             _ => DataLoss::None,
         }
     }
+}
+
+/// The inputs of a ResourceSet can be unknown, so only its text says which kinds it applies.
+fn only_templates_a_config_map(spec: &serde_json::Value) -> bool {
+    let template = spec["resourcesTemplate"].as_str().unwrap_or_default();
+    spec["resources"].is_null()
+        && spec["steps"].is_null()
+        && template.starts_with("apiVersion: v1\nkind: ConfigMap\n")
+        && !template.contains("---")
 }
 
 fn read_kinds(tree: &Tree) -> Result<Vec<String>> {

@@ -179,7 +179,7 @@ fn standbys() -> Vec<Value> {
 }
 
 #[test]
-#[ignore = "needs kustomize, promtool"]
+#[ignore = "exhaustive, needs kustomize, promtool"]
 fn a_risk_to_the_data_of_an_app_pages() {
     let cases = [volumes_and_jobs(), databases(), standbys()].concat();
     let files = ["apps", "postgres", "postgres-standbys"];
@@ -261,7 +261,7 @@ fn an_app_cannot_hide_an_outage_of_the_platform() {
 
 /// Otherwise, Prometheus would give all its series the namespace of the object.
 #[test]
-#[ignore = "needs kustomize"]
+#[ignore = "exhaustive, needs kustomize"]
 fn only_the_monitors_of_apps_are_confined_to_their_namespace() {
     for home in ["aws", "digitalocean", "gcp"] {
         let user = User::new();

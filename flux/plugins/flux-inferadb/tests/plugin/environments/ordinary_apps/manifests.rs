@@ -101,7 +101,7 @@ fn an_app_without_a_health_check_is_not_probed() {
 }
 
 #[test]
-#[ignore = "needs kustomize, charts, schemas"]
+#[ignore = "exhaustive, needs kustomize, charts, schemas"]
 fn each_app_has_its_own_bucket_for_backups() {
     for home in ["aws", "digitalocean", "gcp"] {
         let user = User::new();

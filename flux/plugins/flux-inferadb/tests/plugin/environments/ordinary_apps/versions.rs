@@ -22,7 +22,9 @@ fn with_shop() -> User {
         user.answers("trial").replace("trial", "production")
     ));
     let create = "create app shop --port 8000 --user 1000 --image ghcr.io/acme/shop";
-    user.succeeds(&format!("{create}:1.10 --env qa --host example.com --base"));
+    user.succeeds(&format!(
+        "{create}:1.10 --env qa --host example.com --base --egress example.net"
+    ));
     user.succeeds(&format!("{create}:1.0.0 --env live --host example.org"));
     user
 }
@@ -55,6 +57,11 @@ fn each_environment_has_only_its_version_and_its_host() {
             json!([{ "name": "Host", "value": host }])
         );
     }
+    let live = user.objects("live-fra1");
+    assert_eq!(
+        live.get("NetworkPolicy", "shop-outside")["metadata"]["namespace"],
+        "shop"
+    );
     let objects = user.objects("qa-fra1");
     let provider = objects.get("ResourceSetInputProvider", "version-shop");
     assert_eq!(provider["spec"]["filter"]["includeTag"], "^main-[0-9]+$");
@@ -70,8 +77,41 @@ fn each_environment_has_only_its_version_and_its_host() {
         "qa --set apps.shop.follows.tags=null",
         "set `semver` or `tags`",
     );
-    user.init("qa --force --set apps.shop.follows=null");
+    user.refuses("qa --set apps.shop.follows.semver=latest", "no range");
+    user.init("qa --set apps.shop.follows.image=ghcr.io/acme/sho");
+    user.finds("no pod in its manifests has that image");
+
+    user.repo.commit();
+    user.init("qa --set apps.shop.follows=null");
     assert!(!user.files().contains_key("scripts/promote-from-qa.sh"));
+    user.deploy();
+    let diff = user.run("diff HEAD --cluster qa-fra1").out;
+    assert!(
+        diff.contains("ResourceSet") && !diff.contains("LOSE DATA"),
+        "{diff}"
+    );
+}
+
+#[test]
+fn an_option_that_the_base_would_ignore_is_refused() {
+    let user = User::new();
+    user.init_for_apps("staging", "aws", "--components");
+    let create = "create app shop --host example.com --image ghcr.io/acme/shop";
+    user.succeeds(&format!("{create}:1 --port 8000 --base"));
+    std::fs::remove_dir_all(user.repo.path().join("apps/qa")).unwrap();
+    user.init("qa --set apps=null");
+    for (options, refused) in [
+        ("-prod:1 --port 8000", "--image"),
+        (":1 --port 800", "--port"),
+        (":1 --port 8000 --postgres", "--postgres"),
+        (":1 --port 8000 --volume /data", "--volume"),
+    ] {
+        let ran = user.run(&format!("{create}{options}"));
+        assert!(
+            ran.code == 2 && ran.err.contains(&format!("`{refused}` does not fit")),
+            "{ran:?}"
+        );
+    }
 }
 
 #[test]
