@@ -30,7 +30,7 @@ func TestEgress(t *testing.T) {
 		[]string{"init", "production", "--cloud=digitalocean", "--components", "--digitalocean-team=" + digitalOceanTeam,
 			"--secret-recipients=age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p", "--git-url=" + gitURL,
 			"--domain=example.com", "--allowed-client-cidrs=10.0.0.0/8", "--admin-cidrs=192.0.2.0/24", "--no-lock", "--yes"},
-		[]string{"create", "app", "open", "--image=example.com/shop:1"})
+		[]string{"create", "app", "open", "--image=example.com/billing:1"})
 	c.readSettings(root, "prod-nyc1")
 	v := c.newBuiltScenario(root)
 	v.guide.follow(t, blocks("operate/own-apps.md", "Limit the hosts that an app reaches")...)
@@ -42,25 +42,25 @@ func TestEgress(t *testing.T) {
 		return kind == "Namespace" || kind == "ClusterRole" && o.name() == "app-deployer" || strings.Contains(kind, "AdmissionPolicy") && o.name() == "app-egress"
 	})
 	v.applyBuilt(func(o object) bool {
-		return slices.Contains([]string{"shop", "open"}, o.namespace()) &&
+		return slices.Contains([]string{"billing", "open"}, o.namespace()) &&
 			slices.Contains([]string{"Deployment", "NetworkPolicy", "CiliumNetworkPolicy", "RoleBinding"}, o.text("kind"))
 	})
-	v.shell(`kubectl -n shop run backup --image=example.com/shop:1 --labels=app.kubernetes.io/name=volume-backups
+	v.shell(`kubectl -n billing run backup --image=example.com/billing:1 --labels=app.kubernetes.io/name=volume-backups
 		kubectl wait pods --all-namespaces --all --for=condition=Ready --timeout=5m`)
 
 	for _, request := range []struct {
 		from, to  string
 		isAllowed bool
 	}{
-		{"shop deployment/shop", "api.example.com:443", true},
-		{"shop deployment/shop", "smtp.mail.example.com:587", true},
+		{"billing deployment/billing", "api.example.com:443", true},
+		{"billing deployment/billing", "smtp.mail.example.com:587", true},
 		{"open deployment/open", "other.example.com:443", true},
-		{"shop backup", "bucket.sfo3.digitaloceanspaces.com:443", true},
-		{"shop deployment/shop", "other.example.com:443", false},
-		{"shop deployment/shop", outsideAddress("other.example.com") + ":443", false},
-		{"shop deployment/shop", "api.example.com:587", false},
-		{"shop deployment/shop", "bucket.sfo3.digitaloceanspaces.com:443", false},
-		{"shop backup", "other.example.com:443", false},
+		{"billing backup", "bucket.sfo3.digitaloceanspaces.com:443", true},
+		{"billing deployment/billing", "other.example.com:443", false},
+		{"billing deployment/billing", outsideAddress("other.example.com") + ":443", false},
+		{"billing deployment/billing", "api.example.com:587", false},
+		{"billing deployment/billing", "bucket.sfo3.digitaloceanspaces.com:443", false},
+		{"billing backup", "other.example.com:443", false},
 	} {
 		// Cilium drops the packets of a denied connection, so curl's time ends.
 		code := map[bool]int{true: 0, false: 28}[request.isAllowed]
@@ -68,8 +68,8 @@ func TestEgress(t *testing.T) {
 	}
 
 	t.Log("The app can change its policy, but cannot open it.")
-	asApp := "kubectl -n shop --as=system:serviceaccount:flux-system:app-shop "
-	addRule := asApp + `patch networkpolicy/shop --type=json --patch='[{"op": "add", "path": "/spec/egress/-", "value": %s}]'`
+	asApp := "kubectl -n billing --as=system:serviceaccount:flux-system:app-billing "
+	addRule := asApp + `patch networkpolicy/billing --type=json --patch='[{"op": "add", "path": "/spec/egress/-", "value": %s}]'`
 	create := `echo '{"apiVersion": "cilium.io/v2", "kind": "CiliumNetworkPolicy", "metadata": {"name": "own"}, %s}' | ` + asApp + "create -f -"
 	for _, command := range []string{
 		fmt.Sprintf(addRule, `{"ports": [{"port": 443}]}`),
@@ -113,7 +113,7 @@ func (c *cluster) startWithCilium() {
 	c.startControlPlane(nil, "--bind-address=0.0.0.0", "--advertise-address="+nodeAddress, "--endpoint-reconciler-type=lease",
 		"--egress-selector-config-file=", "--kubelet-preferred-address-types=InternalIP")
 	sleep := image{entrypoint: []string{"tini", "--", "sleep", "infinity"}}
-	c.startRegistry(map[string]image{"pause": sleep, "shop": sleep, "coredns": {
+	c.startRegistry(map[string]image{"pause": sleep, "billing": sleep, "coredns": {
 		entrypoint: []string{"coredns", "-conf=/Corefile"},
 		programs:   map[string]string{"/bin/coredns": filepath.Join(*build, "bin/coredns"), "/Corefile": write(c.path("Corefile"), []byte(zone))},
 	}}, nil)
