@@ -1,5 +1,6 @@
 //! Generates `docs/reference/commands.md` from the help of all commands. `make docs` writes it.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use clap::builder::PossibleValue;
@@ -30,11 +31,32 @@ fn page(mut program: Command) -> String {
         writeln!(page, "| [`{name}`](#{anchor}) | {purpose} |").unwrap();
     }
     let global = program.get_arguments().filter(|it| it.is_global_set());
-    page += &table("option of all commands", global);
+    page += &table("option of all commands", global.map(row));
+    let shared = shared_options(&commands);
     for command in commands {
-        page += &section(command);
+        page += &section(command, &shared);
     }
-    page
+    page += "\n## Shared options\n";
+    page + &table("option", shared.into_values())
+}
+
+/// Returns the rows of the options that several commands have, by name. If commands give one name
+/// different meanings, only the most common meaning is shared.
+fn shared_options<'a>(commands: &[&'a Command]) -> BTreeMap<&'a str, String> {
+    let mut counts = BTreeMap::<_, usize>::new();
+    for option in commands.iter().flat_map(|command| arguments(command)) {
+        if let Some(name) = option.get_long() {
+            *counts.entry((name, row(option))).or_default() += 1;
+        }
+    }
+    let mut repeated = Vec::from_iter(counts.into_iter().filter(|(_, count)| *count > 1));
+    repeated.sort_by_key(|(_, count)| *count);
+    repeated.into_iter().map(|(option, _)| option).collect()
+}
+
+fn arguments(command: &Command) -> impl Iterator<Item = &Arg> {
+    let all = command.get_arguments();
+    all.filter(|it| !it.is_hide_set() && !it.is_global_set() && it.get_id() != "help")
 }
 
 /// Returns the commands that a user can run, such as `secrets list` but not `secrets`.
@@ -58,7 +80,7 @@ fn name(command: &Command) -> &str {
     words.strip_prefix("flux inferadb ").unwrap()
 }
 
-fn section(command: &Command) -> String {
+fn section(command: &Command, shared: &BTreeMap<&str, String>) -> String {
     let about = command.get_long_about().or(command.get_about()).unwrap();
     let usage = command.clone().render_usage().to_string();
     let mut section = format!(
@@ -67,20 +89,14 @@ fn section(command: &Command) -> String {
         usage.strip_prefix("Usage: ").unwrap()
     );
 
-    let mut arguments: Vec<_> = command.get_arguments().collect();
-    arguments.retain(|it| !it.is_hide_set() && !it.is_global_set() && it.get_id() != "help");
-    let (positionals, options): (Vec<_>, Vec<_>) =
-        arguments.into_iter().partition(|it| it.is_positional());
-    section += &table("argument", positionals);
-    let mut headings = vec![None];
-    for option in &options {
-        if !headings.contains(&option.get_help_heading()) {
-            headings.push(option.get_help_heading());
-        }
-    }
-    for heading in headings {
-        let group = options.iter().filter(|it| it.get_help_heading() == heading);
-        section += &table(heading.unwrap_or("option"), group.copied());
+    let (shared, mut own): (Vec<_>, Vec<_>) = arguments(command)
+        .partition(|it| it.get_long().and_then(|name| shared.get(name)) == Some(&row(it)));
+    own.sort_by_key(|it| !it.is_positional());
+    section += &table("argument", own.into_iter().map(row));
+    if !shared.is_empty() {
+        let names: Vec<_> = shared.into_iter().filter_map(Arg::get_long).collect();
+        let names = names.join("`, `--");
+        writeln!(section, "\n[Shared options](#shared-options): `--{names}`.").unwrap();
     }
 
     if let Some(help) = command.get_after_long_help() {
@@ -95,21 +111,19 @@ fn section(command: &Command) -> String {
     section
 }
 
-/// Returns nothing if there are no arguments.
-fn table<'a>(heading: &str, arguments: impl IntoIterator<Item = &'a Arg>) -> String {
-    let mut rows = String::new();
-    for argument in arguments {
-        let short = match argument.get_short() {
-            Some(letter) => format!("`-{letter}`, "),
-            None => String::new(),
-        };
-        let meaning = cell(&meaning(argument));
-        writeln!(rows, "| {short}`{argument}` | {meaning} |").unwrap();
-    }
+/// Returns nothing if there are no rows.
+fn table(heading: &str, rows: impl Iterator<Item = String>) -> String {
+    let rows: String = rows.collect();
     if rows.is_empty() {
         return rows;
     }
     format!("\n| {heading} | meaning |\n| --- | --- |\n{rows}")
+}
+
+fn row(argument: &Arg) -> String {
+    let short = argument.get_short();
+    let short = short.map_or_default(|letter| format!("`-{letter}`, "));
+    format!("| {short}`{argument}` | {} |\n", cell(&meaning(argument)))
 }
 
 fn meaning(argument: &Arg) -> String {
