@@ -1,4 +1,5 @@
-//! A generated root takes the user's own providers, modules, override files and backend.
+//! A generated root takes the user's own providers, modules, override files and backend, and the
+//! user can run Terraform in it.
 
 use terraform_driver::Kind;
 
@@ -23,7 +24,11 @@ async fn a_root_takes_the_users_terraform() {
         laptop.git_url(),
         laptop.network("nyc1", 0)
     );
-    laptop.run(&init).await.succeeds();
+    let app = "flux inferadb create app hello --image example.com/hello:1 --host a.example.com";
+    laptop
+        .run(&format!("{init} && {app} --port 80"))
+        .await
+        .succeeds();
 
     let write = async |path: &str, text: &str| {
         laptop
@@ -85,4 +90,22 @@ async fn a_root_takes_the_users_terraform() {
     laptop.run(BOOTSTRAP).await.succeeds();
     let state = laptop.run("cat ~/own.tfstate").await.succeeds();
     assert!(state.contains("inferadb_cluster"));
+    assert_plain_terraform_waits_for_flux(&laptop).await;
+}
+
+/// The gateway must serve a new host before Terraform replaces the old one.
+async fn assert_plain_terraform_waits_for_flux(laptop: &Laptop) {
+    let plan_with = async |host: &str| {
+        let init = format!("flux inferadb init trial --set apps.hello.hosts=[{host}]");
+        let plan = format!("terraform -chdir={ROOT} plan -refresh=false -no-color");
+        laptop.run(&format!("{init} && {plan}")).await
+    };
+    let refused = plan_with("b.example.com").await;
+    assert!(
+        refused.code == Some(1) && refused.output.contains("must reach Flux"),
+        "{}",
+        refused.output
+    );
+    laptop.run("flux inferadb plan trial").await.succeeds();
+    plan_with("a.example.com").await.succeeds();
 }

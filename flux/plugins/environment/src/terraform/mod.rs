@@ -6,6 +6,7 @@
 mod account;
 mod backend;
 mod configs;
+mod preparation;
 mod providers;
 mod region;
 mod registries;
@@ -16,6 +17,7 @@ use std::collections::BTreeMap;
 
 pub use self::backend::{account_backend, account_state_copies, region_backend};
 pub use self::configs::{ResourceConfig, resource_configs};
+pub use self::preparation::{PREPARES, UNPREPARED_FILE};
 pub use self::sources::{EXTENSIONS, configuration, source_folders};
 use crate::environment::Environment;
 use crate::hcl::Body;
@@ -39,18 +41,21 @@ pub const BACKEND_OVERRIDE: &str = "backend_override.tf";
 
 /// Returns the files of all roots by path.
 pub fn files(environment: &Environment) -> BTreeMap<String, String> {
-    let mut roots = Vec::new();
+    let (mut roots, mut files) = (Vec::new(), BTreeMap::new());
     if let Some((folder, root)) = environment.account_folder().zip(account::root(environment)) {
         roots.push((folder, root, account_backend(environment)));
     }
     for region in environment.regions() {
+        let folder = environment.region_folder(region);
+        if let Some(guard) = preparation::guard(environment, region) {
+            files.insert(format!("{folder}/{UNPREPARED_FILE}"), guard.into_text());
+        }
         roots.push((
-            environment.region_folder(region),
+            folder,
             region::root(environment, region),
             region_backend(environment, region),
         ));
     }
-    let mut files = BTreeMap::new();
     for (folder, root, backend) in roots {
         files.insert(format!("{folder}/main.tf"), root.main.into_text());
         files.insert(

@@ -3,6 +3,7 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
+use inferadb_environment::terraform::PREPARES;
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::process::find_on_path;
 
@@ -107,6 +108,7 @@ impl Tool {
             .chain(options.map(|name| (name, OsString::new())))
             .chain([
                 ("TF_PLUGIN_CACHE_DIR".into(), cache),
+                (format!("TF_VAR_{PREPARES}").into(), "true".into()),
                 ("INFERADB_PROVIDER".into(), provider.binary.clone().into()),
             ])
             .collect()

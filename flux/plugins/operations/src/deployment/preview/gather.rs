@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use inferadb_environment::terraform::source_folders;
+use inferadb_environment::terraform::{UNPREPARED_FILE, source_folders};
 use inferadb_environment::{Environment, EnvironmentError, Region, Release, Step};
 use inferadb_fleet::repository::tree::Tree;
 use inferadb_terminal::error::Result;
@@ -118,6 +118,7 @@ async fn input_paths(root: &Path, environment: &Environment) -> Result<Vec<Strin
         format!("patches/{name}"),
         "terraform/modules".to_owned(),
         "terraform/talos".to_owned(),
+        format!(":!*/{UNPREPARED_FILE}"),
         ":!*.lock.hcl".to_owned(),
         ":!*.md".to_owned(),
     ]);
