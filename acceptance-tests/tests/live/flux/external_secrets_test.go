@@ -76,6 +76,11 @@ func (c *cluster) syncSecret(external object) error {
 			secret = merged(secret, object{"metadata": object{"annotations": object{unknownKeys: "true"}}})
 		}
 		err = c.create(external, merged(secret, object{"metadata": pick(template.at("metadata"), "labels", "annotations")}))
+		if data := c.get("Secret", secret.namespace(), secret.name()).at("data"); err == nil && data != nil {
+			if refreshed := merged(data, c.storedValues(external)); string(encode(refreshed)) != string(encode(merged(data))) {
+				err = c.patch(secret, object{"data": refreshed})
+			}
+		}
 	}
 	return errors.Join(err, c.setStatus(external, object{"conditions": []object{condition("Ready", "SecretSynced", "SecretSyncedError", err)}}))
 }

@@ -2,9 +2,9 @@
 //! `destroy`, with the commands of the guides and runbooks.
 //!
 //! A `laptop` has a sandbox as its AWS account, and `hosting` as its Git server and registry, from
-//! which it installs the `product`. In `live`, `change`, `ordered_changes`, `own_app` and
-//! `upgrade`, the Kubernetes API is that of `live_cluster`. No test depends on another. With
-//! `KEEP=1`, one that fails keeps everything running, and prints how to enter its laptop.
+//! which it installs the `product`. In `live`, `change`, `leaving`, `ordered_changes`,
+//! `own_app` and `upgrade`, the Kubernetes API is that of `live_cluster`. No test depends on another.
+//! With `KEEP=1`, one that fails keeps everything running, and prints how to enter its laptop.
 
 mod app_data;
 mod ceph;
@@ -18,6 +18,7 @@ mod guide;
 mod hosting;
 mod init;
 mod laptop;
+mod leaving;
 mod live;
 mod live_cluster;
 mod lost_region;

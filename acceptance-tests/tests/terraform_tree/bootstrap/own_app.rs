@@ -23,7 +23,7 @@ struct Trial {
 }
 
 /// Plays the gateway with a healthy app. Returns the options that send the smoke test there.
-fn start_gateway(laptop: &Laptop, host: &str) -> (TlsServer, String) {
+pub(super) fn start_gateway(laptop: &Laptop, host: &str) -> (TlsServer, String) {
     let server = TlsServer::start(host, |request| {
         let is_known = ["/healthz/hello", "/"].contains(&request.path.as_str());
         Response::empty(if is_known { 200 } else { 404 })
