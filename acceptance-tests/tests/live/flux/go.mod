@@ -22,6 +22,7 @@ require (
 	k8s.io/client-go v0.36.8
 	k8s.io/klog/v2 v2.140.0
 	sigs.k8s.io/kwok v0.8.0
+	sigs.k8s.io/yaml v1.6.0
 )
 
 require (
@@ -423,7 +424,6 @@ require (
 	sigs.k8s.io/randfill v1.0.0 // indirect
 	sigs.k8s.io/release-utils v0.12.4 // indirect
 	sigs.k8s.io/structured-merge-diff/v6 v6.3.3 // indirect
-	sigs.k8s.io/yaml v1.6.0 // indirect
 )
 
 // As in the go.mod files of both controllers, which need BLAKE3.

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"sigs.k8s.io/yaml"
 )
 
 var codeBlock = regexp.MustCompile("(?ms)^( *)```(\\w+)\n(.*?)^ *```$")
@@ -60,9 +62,9 @@ func (g guide) edit(file string, fields object) {
 	objects[0] = merged(objects[0], fields)
 	var documents []string
 	for _, o := range objects {
-		documents = append(documents, string(encode(o)))
+		documents = append(documents, string(must(yaml.Marshal(o))))
 	}
-	write(filepath.Join(g.root, file), []byte("---\n"+strings.Join(documents, "\n---\n")))
+	write(filepath.Join(g.root, file), []byte(strings.Join(documents, "---\n")))
 }
 
 func (g guide) run(t *testing.T, script string) {

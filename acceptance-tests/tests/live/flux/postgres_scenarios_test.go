@@ -39,6 +39,8 @@ func (p postgresScenario) test(t *testing.T) {
 		{"release", postgresScenario.testRelease, false},
 		{"drain", postgresScenario.testDrain, true},
 		{"lost node", postgresScenario.testLostNode, true},
+		{"full volume", postgresScenario.testFullVolume, true},
+		{"broken backup", postgresScenario.testBrokenBackup, false},
 		{"restore", postgresScenario.testRestore, true},
 	} {
 		passed := t.Run(test.name, func(t *testing.T) {
@@ -195,36 +197,4 @@ func (p postgresScenario) testLostNode() {
 	node.kill()
 	p.awaitOtherPrimary(primary)
 	p.host.startKubelet(node)
-}
-
-func (p postgresScenario) testRestore() {
-	steps := blocks("runbooks/postgres.md", "Restore to a point in time")
-	target := time.Now().Truncate(time.Second).UTC()
-	p.awaitWrite()
-	p.guide.follow(p.T, steps[0])
-	p.awaitBackup(target.Add(3 * time.Second))
-	steps[2][1] = strings.Replace(steps[2][1], "2027-01-04T09:30:00Z", target.Format(time.RFC3339), 1)
-	// The test has no schemas for `validate`.
-	steps[3][1] = strings.Replace(steps[3][1], "$ flux inferadb validate\n", "", 1)
-	p.guide.follow(p.T, steps[1:5]...)
-	if lost := p.lost(p.notes()); len(lost) > 0 {
-		p.Fatalf("the running database has lost %d writes before the switch", len(lost))
-	}
-	switching := time.Now()
-	p.guide.follow(p.T, steps[5])
-	p.kubectl(nil, "-n", "shop", "rollout", "status", "deployment/shop", "--timeout=5m")
-	p.awaitRequests(15 * time.Second) // the old pods end
-	switched := time.Now()
-	*p.inUse = "postgres-v2"
-	p.awaitBackup(switched)
-
-	// A write is acknowledged up to three seconds after its commit.
-	isUndone := func(n note) bool { return n.time.After(target.Add(3*time.Second)) && n.time.Before(switching) }
-	undone := slices.DeleteFunc(p.notes(), func(n note) bool { return !isUndone(n) })
-	if count := len(undone); count == 0 || len(p.lost(undone)) != count {
-		p.Errorf("expected that the restore has undone all %d later writes", count)
-	}
-	p.mutex.Lock()
-	defer p.mutex.Unlock()
-	p.acknowledged = slices.DeleteFunc(p.acknowledged, func(n note) bool { return n.time.After(target) && n.time.Before(switched) })
 }

@@ -39,6 +39,7 @@ func TestPostgres(t *testing.T) {
 	server := must(filepath.EvalSymlinks(filepath.Join(*postgresPrograms, "postgresql")))
 	g.edit("apps/production/shop/postgres.yaml", object{"spec": object{
 		"imageName": "ghcr.io/cloudnative-pg/postgresql:" + filepath.Base(server), // the operator reads the version from the tag
+		"storage":   object{"size": "1Gi"},                                        // the test fills it, in memory
 		"affinity":  object{"nodeSelector": object{"inferadb.com/pool": "postgres"}, "tolerations": []object{{"key": "dedicated", "value": "postgres"}}},
 	}})
 	folder := must(filepath.Glob(filepath.Join(root, "flux/clusters/*")))[0]
@@ -60,7 +61,7 @@ func TestPostgres(t *testing.T) {
 	}
 	check(c.define("*external-secrets.io"))
 	c.startExternalSecrets()
-	c.standIn("PersistentVolumeClaim", c.provision)
+	c.standIn("PersistentVolumeClaim", c.provisionWithSize)
 	addAddress(bucketAddress)
 	// Spaces accepts the region that boto3 uses by default.
 	secret := c.startBuckets(bucketAddress, "us-east-1", parse(read(folder, "cluster.yaml"))[0].text("apps", "shop", "backup_bucket", "name"))
@@ -117,6 +118,9 @@ func (c *cluster) postgresImages(server string) map[string]image {
 	}
 	operator := tool("cloudnative-pg")
 	images := trafficImages()
+	for name := range strings.FieldsSeq("caddy flagger kyverno kyvernopre ratelimit reports-controller valkey") {
+		delete(images, name) // they would take long to build
+	}
 	maps.Copy(images, map[string]image{
 		"cloudnative-pg":      {entrypoint: []string{"/manager"}, programs: map[string]string{"/manager": operator, "/operator/manager_" + runtime.GOARCH: operator}, user: "65532"},
 		"plugin-barman-cloud": {entrypoint: []string{"/manager"}, programs: map[string]string{"/manager": tool("plugin-barman-cloud")}, user: "65532"},
