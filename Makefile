@@ -71,11 +71,11 @@ test-operator: ## Test reboots, a restore, a resize and failovers between two cl
 	$(if $(PROGRAMS),,$(error Set PROGRAMS to the folder of docs/develop/testing.md))
 	@$(XTASK) test --operator '$(abspath $(PROGRAMS))' $(TEST)
 
-test-postgres: ## Test the Django guide with CloudNativePG: a release, a drain, a lost node and a restore; needs root (PROGRAMS=folder)
+test-postgres: ## Test the Django guide with CloudNativePG: a release, a drain, a lost node, a full volume and restores; needs root (PROGRAMS=folder)
 	$(if $(PROGRAMS),,$(error Set PROGRAMS to the folder of docs/develop/testing.md))
 	@$(XTASK) test --postgres '$(abspath $(PROGRAMS))'
 
-test-apps: ## Test releases and secrets of apps with flux-operator, external-secrets and Vault (PROGRAMS=folder)
+test-apps: ## Test releases and secrets of apps with flux-operator, external-secrets and Vault; needs root (PROGRAMS=folder)
 	$(if $(PROGRAMS),,$(error Set PROGRAMS to the folder of docs/develop/testing.md))
 	@$(XTASK) test --apps '$(abspath $(PROGRAMS))'
 

@@ -91,23 +91,9 @@ fn traffic_cluster(sh: &Shell, scenarios: &str, logs: &str) -> Result<()> {
 
 /// Returns the command for a test that starts real kubelets. `logs` names its folder for logs.
 pub(super) fn with_pods<'a>(sh: &'a Shell, name: &str, logs: &str) -> Result<Cmd<'a>> {
-    live_test(
-        sh,
-        &["acceptance-tests/tests/live/flux/isolate.sh"],
-        name,
-        logs,
-    )
-}
-
-/// Returns the command for a test of the program `flux-live`, after the command that wraps it.
-pub(super) fn live_test<'a>(
-    sh: &'a Shell,
-    wrapper: &[&str],
-    name: &str,
-    logs: &str,
-) -> Result<Cmd<'a>> {
+    let isolate = "acceptance-tests/tests/live/flux/isolate.sh";
     let root = &sh.current_dir();
-    let mut test = cmd!(sh, "env {wrapper...} flux-live -test.run={name}")
+    let mut test = cmd!(sh, "{isolate} flux-live -test.run={name}")
         .args(["-test.v", "-test.timeout=100m", "-logs", logs])
         .env(
             "INFERADB_PROVIDER",

@@ -72,18 +72,11 @@ pub(super) fn run_postgres(sh: &Shell, programs: &Path) -> Result<()> {
     ];
     check_supplied(programs, &supplied, "docs/develop/testing.md")?;
     Build::WithoutSdks.compile(sh, &["--bins"])?;
-    let needs = [
-        "pods",
-        "age",
-        "cloudnative-pg",
-        "flux-live",
-        "kustomize",
-        "plugin-barman-cloud",
-        "schemas",
-        "sops",
-        "versitygw",
-    ];
-    for need in needs {
+    let needs = "age alertmanager blackbox_exporter cert-manager charts cloudnative-pg cni-plugins \
+                 containerd coredns envoy envoy-gateway flux-live helm helm-controller \
+                 kube-state-metrics kubelet kustomize pebble plugin-barman-cloud prometheus \
+                 prometheus-config-reloader prometheus-operator schemas sops versitygw";
+    for need in needs.split(' ') {
         needs::obtain(sh, need)?;
     }
     let test = checks::with_pods(sh, "TestPostgres", "postgres")?;
@@ -102,10 +95,11 @@ pub(super) fn run_apps(sh: &Shell, programs: &Path) -> Result<()> {
     ];
     check_supplied(programs, &supplied, PAGE)?;
     Build::WithoutSdks.compile(sh, &["--bins"])?;
-    for need in ["flux-live", "jq", "kustomize", "schemas"] {
+    let needs = "caddy charts cni-plugins containerd flux-live helm jq kubelet kustomize schemas";
+    for need in needs.split(' ') {
         needs::obtain(sh, need)?;
     }
-    let test = checks::live_test(sh, &[], "TestApps", "apps")?;
+    let test = checks::with_pods(sh, "TestApps", "apps")?;
     Ok(test.arg("-app-programs").arg(programs).run()?)
 }
 

@@ -13,9 +13,7 @@ import (
 
 	"github.com/google/go-containerregistry/pkg/name"
 	"github.com/google/go-containerregistry/pkg/registry"
-	"github.com/google/go-containerregistry/pkg/v1/random"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
-	"k8s.io/klog/v2"
 )
 
 const (
@@ -41,8 +39,7 @@ func TestApps(t *testing.T) {
 	if *appPrograms == "" {
 		t.Skip("`make test-apps` starts it")
 	}
-	klog.SetLogger(klog.Logger{})
-	a := appScenario{cluster: newCluster(t, "dev-local"), registry: httptest.NewServer(registry.New(registry.Logger(log.New(io.Discard, "", 0))))}
+	a := appScenario{cluster: newAppCluster(t), registry: httptest.NewServer(registry.New(registry.Logger(log.New(io.Discard, "", 0))))}
 	t.Cleanup(a.registry.Close)
 	a.image = a.registry.Listener.Addr().String() + "/example/shop"
 	environment := func(name, domain string) []string {
@@ -54,6 +51,7 @@ func TestApps(t *testing.T) {
 	address := a.startVault()
 	a.servers = strings.NewReplacer("ghcr.io/example/shop", a.image, "https://vault.example.com:8200", address, "inferadb init staging", "inferadb init staging --no-lock")
 	a.follow(blocks(releasesGuide, "Define the app once")...)
+	a.guide.edit("apps/base/shop/deployment.yaml", onAppNode)
 	a.shell("flux inferadb create app blog --env=staging --image=example.com/blog:1 --user=1000")
 	a.shell("flux inferadb init staging --set apps.blog.vault=true --set apps.shop.vault=true --set 'vault={url: " + address + "}' " +
 		`--set "vault.certificate_authority=$(jq --raw-input --slurp . "$VAULT_CACERT")"`)
@@ -61,10 +59,18 @@ func TestApps(t *testing.T) {
 	a.readSettings(root, "staging-nyc1")
 	a.startWithoutFlux()
 	a.source = a.bootstrapWithOperator(root)
+	a.pushImage("1.0.0")
 	a.testVault()
 	version := a.testFollowing()
 	a.testPromotion(version)
 	a.testOutages(version)
+}
+
+// newAppCluster returns a cluster that will get one real node.
+func newAppCluster(t *testing.T) *cluster {
+	c := newOfflineCluster(t)
+	c.hasPods = false
+	return c
 }
 
 func (a appScenario) shell(script string) {
@@ -116,20 +122,15 @@ func (c *cluster) merge(root string, s *source) string {
 	return c.push(s)
 }
 
-// pushImage pushes a new image, and returns its name with its tag and its digest.
-func (a appScenario) pushImage(tag string) string {
-	image := must(random.Image(64, 1))
-	check(remote.Write(must(name.ParseReference(a.image+":"+tag)), image))
-	return a.image + ":" + tag + "@" + must(image.Digest()).String()
-}
-
 func (c *cluster) awaitImage(image string) {
 	c.t.Helper()
+	tag := must(name.NewTag(strings.Split(image, "@")[0])).TagStr()
 	c.await("shop runs "+image, func() error {
 		deployment := c.get("Deployment.apps", "shop", "shop")
 		running := named(deployment.list("spec", "template", "spec", "containers"), "shop").text("image")
 		return errors.Join(expect(running == image, "it has %s", running), c.need(kustomizationKind, fluxNamespace, "app-shop", "Ready"),
-			expect(deployment.number("status", "observedGeneration") == deployment.generation() && c.whyNotReady(deployment) == "", "it rolls out"))
+			expect(deployment.number("status", "observedGeneration") == deployment.generation() && c.whyNotReady(deployment) == "", "it rolls out"),
+			c.allAnswer(tag+" "+c.secretKey("shop")))
 	})
 }
 
@@ -143,6 +144,9 @@ func (a appScenario) lookForTags() {
 
 func (a appScenario) testFollowing() (version string) {
 	a.t.Log("Without a matching tag, staging runs the version in Git.")
+	const revision = "deployment.kubernetes.io/revision"
+	before := a.get("Deployment.apps", "shop", "shop").annotation(revision)
+	check(remote.Delete(must(name.NewTag(a.image + ":1.0.0"))))
 	a.pushImage("0.9.0")
 	a.follow(blocks(releasesGuide, "Let staging follow new tags")...)
 	a.merge(a.guide.root, a.source)
@@ -152,8 +156,9 @@ func (a appScenario) testFollowing() (version string) {
 	})
 	a.awaitReady("")
 	a.awaitImage(a.image + ":1.0.0")
-	a.t.Log("That change has not started a rollout.")
-	a.shell(`test "$(kubectl -n shop get replicasets --output name | wc -l)" = 1`)
+	if a.get("Deployment.apps", "shop", "shop").annotation(revision) != before {
+		a.t.Fatal("that change has started a rollout")
+	}
 
 	a.t.Log("A new tag arrives without a commit.")
 	for _, tag := range []string{"1.9.0", "1.10.0"} {
@@ -168,14 +173,17 @@ func (a appScenario) testPromotion(version string) {
 	root := a.guide.root
 	a.t.Log("Its digest reaches production, and a revert brings the old version back.")
 	*logs += "-production"
-	production := newCluster(a.t, "dev-local")
+	production := newAppCluster(a.t)
 	*logs = strings.TrimSuffix(*logs, "-production")
 	production.readSettings(root, "prod-nyc1")
 	production.startWithoutFlux()
 	production.startExternalSecrets()
 	source := production.bootstrap(root)
+	a.pushImage("1.0.0")
+	a.startAppNode(production, "10.5.0.4")
 	production.awaitReady("")
 	production.awaitImage(a.image + ":1.0.0")
+	production.startClient()
 
 	a.shell("git add --all; git commit --quiet --message=Start")
 	a.follow(blocks(releasesGuide, "Promote a version")...)
@@ -189,7 +197,7 @@ func (a appScenario) testPromotion(version string) {
 }
 
 func (a appScenario) testOutages(version string) {
-	a.t.Log("While the registry is down and Vault is sealed, a commit deploys, and the app keeps its version and its secret.")
+	a.t.Log("While the registry is down and Vault is sealed, a commit deploys, and new pods have the same version and secret.")
 	secret := a.secretKey("shop")
 	a.registry.Close()
 	a.lookForTags()

@@ -25,8 +25,8 @@ func (a *appScenario) startVault() string {
 	return "https://" + address
 }
 
-func (a appScenario) secretKey(app string) string {
-	return string(as[[]byte](a.fetch(entry{"Secret", app, "env"}).get("data", "SECRET_KEY")))
+func (c *cluster) secretKey(app string) string {
+	return string(as[[]byte](c.fetch(entry{"Secret", app, "env"}).get("data", "SECRET_KEY")))
 }
 
 // refresh does what the interval of an ExternalSecret would do, and waits for that status of its condition `Ready`.
@@ -57,12 +57,18 @@ func (a appScenario) testVault() {
 		})
 	}
 	hasStoredValue()
+	a.startAppNode(a.cluster, "10.5.0.3")
 	a.awaitReady("")
+	a.awaitImage(a.image + ":1.0.0")
+	a.startClient()
 
 	a.t.Log("The app gets a rotated value.")
-	a.follow(blocks(vaultGuide, "Change a value")...)
+	steps := blocks(vaultGuide, "Change a value")
+	a.follow(steps[0])
 	a.refresh("shop", "env", "True")
 	hasStoredValue()
+	a.follow(steps[1])
+	a.awaitImage(a.image + ":1.0.0")
 
 	a.t.Log("It cannot read the key of another app, although that app can.")
 	if value := a.secretKey("blog"); value != "of-blog" {

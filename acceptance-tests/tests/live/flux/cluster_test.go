@@ -29,6 +29,7 @@ type cluster struct {
 	region     object // the environment's file, with the keys of this region on top
 	dir        string // for temporary files
 	hasPods    bool   // whether containers run: offline_test.go
+	hasMounts  bool   // whether a kubelet runs, whose volumes stay mounted until isolate.sh ends
 	losesNodes bool   // whether a node without heartbeats becomes unready
 	// Pairs of texts in testdata/node, and what replaces them.
 	nodeOverrides []string
@@ -53,7 +54,7 @@ func newCluster(t *testing.T, name string) *cluster {
 	t.Cleanup(func() {
 		c.stop(nil)
 		c.tasks.Wait()
-		if !c.hasPods { // their volumes stay mounted until isolate.sh ends
+		if !c.hasMounts {
 			check(os.RemoveAll(c.dir))
 		}
 	})

@@ -14,6 +14,8 @@ const (
 	controlPlaneRole = "node-role.kubernetes.io/control-plane"
 	zoneLabel        = "topology.kubernetes.io/zone"
 	hostnameLabel    = "kubernetes.io/hostname"
+	// The provider gives each node this label. The real nodes of a test lack it.
+	playedByKWOK = "inferadb.com/node"
 )
 
 // resources are millicores and MiB.
@@ -65,7 +67,7 @@ func (c *cluster) startNodes(talos machineConfig) {
 		"key": fmt.Sprintf(`.status.conditions.[] | select(.type == %q) | .status`, readyToStart), "operator": "In", "values": []string{"True"},
 	})
 	stages := []string{nodestages.DefaultNodeInit, string(encode(start)), podstages.DefaultPodComplete, podstages.DefaultPodDelete}
-	c.serve("kwok", "--kubeconfig="+c.path("kubeconfig"), "--manage-all-nodes", "--cidr="+c.settings.text("POD_CIDR"),
+	c.serve("kwok", "--kubeconfig="+c.path("kubeconfig"), "--manage-nodes-with-label-selector="+playedByKWOK, "--cidr="+c.settings.text("POD_CIDR"),
 		"--config="+write(c.path("kwok.yaml"), []byte("---\n"+strings.Join(stages, "\n---\n"))))
 	c.note("kubelet", fmt.Sprintf("KWOK on %d nodes; a pod starts once its Secrets and ConfigMaps exist, and runs nothing", len(nodes)))
 	c.standIn("Pod", c.preparePod)
@@ -106,7 +108,7 @@ func (c *cluster) nodesOf(name string, pool object, reserved resources) (nodes [
 		name := fmt.Sprint(name, "-", i+1)
 		nodes = append(nodes, newObject("v1", "Node", "", name, object{
 			"metadata": object{"labels": merged(pool.at("labels"), object{
-				hostnameLabel: name, "inferadb.com/node": name, "kubernetes.io/os": "linux", "kubernetes.io/arch": architecture,
+				hostnameLabel: name, playedByKWOK: name, "kubernetes.io/os": "linux", "kubernetes.io/arch": architecture,
 				"topology.kubernetes.io/region": region, zoneLabel: zones[i%len(zones)],
 				"node.kubernetes.io/instance-type": machineType,
 			})},

@@ -53,6 +53,7 @@ func cniPlugins() string {
 }
 
 func (c *cluster) startRealNode(name, address string, flags ...string) *realNode {
+	c.hasMounts = true
 	variables := strings.NewReplacer(append(slices.Clone(c.nodeOverrides), "$DIRECTORY", c.dir, "$NAME_SERVER", nameServerAddress, "$NAME", name,
 		"$PLUGINS", cniPlugins(), "$NODE", nodeAddress, "$REGISTRY", registryAddress, "$POD_CIDR", c.settings.text("POD_CIDR"), "$DNS_ZONE", c.settings.text("DNS_ZONE"))...)
 	for _, file := range must(filepath.Glob(testdata("node/*"))) {
