@@ -46,7 +46,7 @@ export VERSION ADDRESS NAME CONSTRAINT DATE CHECKSUMS
 edit 's/^version = "\K[^"]+/$ENV{VERSION}/m' '^version = ' Cargo.toml
 cargo update --quiet --workspace
 edit 's/"\Q$ENV{ADDRESS}\E",?\s+version\s*=\s*"\K[^"]+/$ENV{CONSTRAINT}/g' "\"$ADDRESS\"" '*.tf' '*.md' '*.tmpl'
-edit 's/^- inferadb \(\K[^)]+/$ENV{CONSTRAINT}/m' '^- inferadb \(' terraform/modules
+edit 's/^Requires .*`inferadb \K[^`]+/$ENV{CONSTRAINT}/m' '^Requires .*`inferadb ' terraform/modules
 perl -0777 -pi -e 's/^release:\n  version: \K.*/$ENV{VERSION}/m' docs/deploy/your-app.md
 edit 's{^published_releases=\K.*}{\x27https://github.com/$ENV{NAME}/releases/download\x27}m' '^published_releases=' scripts/install.sh
 edit 's/^recorded_checksums=\x27\K[^\x27]*/\n$ENV{CHECKSUMS}\n/m' '^recorded_checksums=' scripts/ci-tools.sh

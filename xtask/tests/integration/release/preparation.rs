@@ -70,7 +70,7 @@ fn two_commands_leave_no_old_name_and_no_claim_that_nothing_is_published() {
     assert_no_match(&checkout, &[claims, "--", "*.md", "*.md.tmpl"]);
     assert_no_match(
         &checkout,
-        &[r#""(~> 98\.0|98\.0\.0)"|\(~> 98"#, "--", ":!*.rs"],
+        &[r#""(~> 98\.0|98\.0\.0)"|inferadb ~> 98"#, "--", ":!*.rs"],
     );
     assert!(text("Cargo.lock").contains("name = \"xtask\"\nversion = \"99.0.0\""));
     assert_eq!(text("CHANGELOG.md").matches("\n## 99.0.0").count(), 1);
