@@ -105,10 +105,13 @@ fn the_guide_adds_an_app_beside_inferadb() {
             .to_string()
             .contains("shop")
     );
-    assert_eq!(
-        objects.get("Secret", "registry")["metadata"]["namespace"],
-        "shop"
-    );
+    let is_pull_secret =
+        |it: &&Value| it["kind"] == "Secret" && it["metadata"]["name"] == "registry";
+    let pull_secrets = objects.0.iter().filter(is_pull_secret);
+    let namespaces: Vec<_> = pull_secrets
+        .map(|it| &it["metadata"]["namespace"])
+        .collect();
+    assert_eq!(namespaces, ["billing", "shop"]);
     let labels = &objects.get("Namespace", "shop")["metadata"]["labels"];
     assert_eq!(labels["pod-security.kubernetes.io/enforce"], "baseline");
 }
