@@ -87,7 +87,9 @@ async fn a_root_takes_the_users_terraform() {
         .await
         .succeeds();
     laptop.push().await;
-    laptop.run(BOOTSTRAP).await.succeeds();
+    // `terraform init` leaves such a clone for a module from Git.
+    let clone = format!("git init -q {ROOT}/.terraform/modules/clone && {BOOTSTRAP}");
+    laptop.run(&clone).await.succeeds();
     let state = laptop.run("cat ~/own.tfstate").await.succeeds();
     assert!(state.contains("inferadb_cluster"));
     assert_plain_terraform_waits_for_flux(&laptop).await;

@@ -93,7 +93,9 @@ impl Checkout<'_> {
             let name = path.rsplit('/').next().unwrap_or_default();
             name != REPAIR_OVERRIDE.0 && (!name.starts_with('.') || path.starts_with("patches/"))
         };
-        let Some(file) = ignored.lines().find(is_read) else {
+        // Git lists each nested repository whatever the pattern, such as a module in `.terraform`.
+        let mut files = ignored.lines().filter(|path| !path.ends_with('/'));
+        let Some(file) = files.find(is_read) else {
             return Ok(());
         };
         Err(
