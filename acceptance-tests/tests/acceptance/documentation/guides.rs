@@ -264,6 +264,11 @@ async fn create_in_a_new_account(kind: Kind) {
     let world = World::start().await;
     world.limit_to_new_account();
     let cloud = world.region().provider_type;
+    if cloud == "gcp" {
+        // The guide has the reader request that first.
+        let policies = [("SECURITY_POLICIES", 2)];
+        world.gcp().configure(|it| it.quotas.extend(policies));
+    }
     let guide = fs::read_to_string(repository().join(format!("docs/deploy/cluster-on-{cloud}.md")))
         .unwrap();
     let mut workspace = world.workspace(kind, &world.region());

@@ -54,17 +54,21 @@ func (p postgresScenario) testFullVolume() {
 
 // merge commits with a command, and waits until Flux has applied the commit.
 func (p postgresScenario) merge(commit string) {
-	p.guide.run(p.T, commit+`; git push origin HEAD:main; flux reconcile source git flux-system
-		kubectl -n flux-system wait kustomization/app-shop --timeout=10m \
-			--for="jsonpath={.status.lastAppliedRevision}=refs/heads/main@sha1:$(git rev-parse HEAD)"`)
+	p.guide.run(p.T, commit+"; git push origin HEAD:main; flux reconcile source git flux-system")
+	p.awaitCommit()
+}
+
+func (p postgresScenario) awaitCommit() {
+	p.guide.run(p.T, `kubectl -n flux-system wait kustomization/app-shop --timeout=10m \
+		--for="jsonpath={.status.lastAppliedRevision}=refs/heads/main@sha1:$(git rev-parse HEAD)"`)
 }
 
 // startRestore follows the runbook until a Cluster with this name restores the present. It returns the remaining steps.
 func (p postgresScenario) startRestore(name string) (target time.Time, inspect, switchOver [2]string) {
 	target = time.Now().Truncate(time.Second).UTC()
 	steps := blocks(postgresRunbook, "Restore to a point in time")
-	// The test has no schemas for `validate`.
-	values := strings.NewReplacer("postgres-v2", name, "2027-01-04T09:30:00Z", target.Format(time.RFC3339), "$ flux inferadb validate\n", "")
+	// `validate` would not download the release from the test's registry.
+	values := strings.NewReplacer("postgres-v2", name, "2027-01-04T09:30:00Z", target.Format(time.RFC3339), "flux inferadb validate", ":")
 	for i := range steps {
 		steps[i][1] = values.Replace(steps[i][1])
 	}
@@ -105,6 +109,7 @@ func (p postgresScenario) testRestore() {
 	}
 	switching := time.Now()
 	p.guide.follow(p.T, switchOver)
+	p.awaitCommit() // the stand-in for the Flux CLI also returns while a dependency is not ready
 	p.kubectl(nil, "-n", "shop", "rollout", "status", "deployment/shop", "--timeout=5m")
 	p.awaitRequests(15 * time.Second) // the old pods end
 	switched := time.Now()
