@@ -19,6 +19,7 @@ pub use self::backend::{account_backend, account_state_copies, region_backend};
 pub use self::configs::{ResourceConfig, resource_configs};
 pub use self::preparation::{PREPARES, UNPREPARED_FILE};
 pub use self::sources::{EXTENSIONS, configuration, source_folders};
+use crate::changes::{Stage, Step};
 use crate::environment::Environment;
 use crate::hcl::Body;
 
@@ -45,9 +46,11 @@ pub fn files(environment: &Environment) -> BTreeMap<String, String> {
     if let Some((folder, root)) = environment.account_folder().zip(account::root(environment)) {
         roots.push((folder, root, account_backend(environment)));
     }
+    let steps = environment.steps(None);
     for region in environment.regions() {
         let folder = environment.region_folder(region);
-        if let Some(guard) = preparation::guard(environment, region) {
+        if steps.contains(&Step::Change(region.name.clone(), Stage::Prepare)) {
+            let guard = preparation::guard(environment.name());
             files.insert(format!("{folder}/{UNPREPARED_FILE}"), guard.into_text());
         }
         roots.push((

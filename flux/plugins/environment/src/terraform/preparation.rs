@@ -7,10 +7,7 @@
 
 use serde_json::json;
 
-use crate::changes::{Stage, Step};
-use crate::environment::Environment;
 use crate::hcl::Body;
-use crate::settings::Region;
 
 /// The file in a root whose region is not prepared.
 pub const UNPREPARED_FILE: &str = "unprepared.tf";
@@ -18,23 +15,19 @@ pub const UNPREPARED_FILE: &str = "unprepared.tf";
 /// The variable with which the plugin plans such a root, before it prepares the region.
 pub const PREPARES: &str = "plugin_prepares_flux";
 
-/// Returns the content of [`UNPREPARED_FILE`], if the region needs it.
-pub(super) fn guard(environment: &Environment, region: &Region) -> Option<Body> {
-    let preparation = Step::Change(region.name.clone(), Stage::Prepare);
-    environment.steps(None).contains(&preparation).then(|| {
-        let message = format!(
-            "A new host name, or the removal of a bucket, must reach Flux before Terraform runs. \
-             Run `flux inferadb apply {}`, which does both in this order, or revert the change.",
-            environment.name()
-        );
-        let validation = Body::new()
-            .expression("condition", &format!("var.{PREPARES}"))
-            .values(&json!({ "error_message": message }));
-        let variable = Body::of(&json!({ "description": "Only `flux inferadb` sets it." }))
-            .expression("type", "bool")
-            .values(&json!({ "default": false }))
-            .block("validation", validation);
-        let waiver = "# tflint-ignore: terraform_unused_declarations";
-        Body::new().block(&format!("{waiver}\nvariable \"{PREPARES}\""), variable)
-    })
+/// Returns the content of [`UNPREPARED_FILE`].
+pub(super) fn guard(environment: &str) -> Body {
+    let message = format!(
+        "A new host name, or the removal of a bucket, must reach Flux before Terraform runs. \
+         Run `flux inferadb apply {environment}`, which does both in this order, or revert the change."
+    );
+    let validation = Body::new()
+        .expression("condition", &format!("var.{PREPARES}"))
+        .values(&json!({ "error_message": message }));
+    let variable = Body::of(&json!({ "description": "Only `flux inferadb` sets it." }))
+        .expression("type", "bool")
+        .values(&json!({ "default": false }))
+        .block("validation", validation);
+    let waiver = "# tflint-ignore: terraform_unused_declarations";
+    Body::new().block(&format!("{waiver}\nvariable \"{PREPARES}\""), variable)
 }
