@@ -71,14 +71,10 @@ pub(super) fn run_postgres(sh: &Shell, programs: &Path) -> Result<()> {
         "python",
     ];
     check_supplied(programs, &supplied, "docs/develop/testing.md")?;
-    Build::WithoutSdks.compile(sh, &["--bins"])?;
-    let needs = "age alertmanager blackbox_exporter cert-manager charts cloudnative-pg cni-plugins \
-                 containerd coredns envoy envoy-gateway flux-live helm helm-controller \
-                 kube-state-metrics kubelet kustomize pebble plugin-barman-cloud prometheus \
-                 prometheus-config-reloader prometheus-operator schemas sops versitygw";
-    for need in needs.split(' ') {
-        needs::obtain(sh, need)?;
-    }
+    let needs = "age alertmanager blackbox_exporter cert-manager cloudnative-pg coredns envoy \
+                 envoy-gateway helm-controller kube-state-metrics pebble plugin-barman-cloud \
+                 prometheus prometheus-config-reloader prometheus-operator sops versitygw";
+    prepare_kubelets(sh, needs)?;
     let test = checks::with_pods(sh, "TestPostgres", "postgres")?;
     Ok(test
         .args(["-patience=10m", "-postgres"])
@@ -94,11 +90,7 @@ pub(super) fn run_apps(sh: &Shell, programs: &Path) -> Result<()> {
         "vault",
     ];
     check_supplied(programs, &supplied, PAGE)?;
-    Build::WithoutSdks.compile(sh, &["--bins"])?;
-    let needs = "caddy charts cni-plugins containerd flux-live helm jq kubelet kustomize schemas";
-    for need in needs.split(' ') {
-        needs::obtain(sh, need)?;
-    }
+    prepare_kubelets(sh, "caddy jq")?;
     let test = checks::with_pods(sh, "TestApps", "apps")?;
     Ok(test.arg("-app-programs").arg(programs).run()?)
 }
@@ -113,11 +105,7 @@ pub(super) fn run_egress(sh: &Shell, programs: &Path) -> Result<()> {
         "crds",
     ];
     check_supplied(programs, &supplied, PAGE)?;
-    Build::WithoutSdks.compile(sh, &["--bins"])?;
-    let needs = "charts cni-plugins containerd coredns flux-live helm kubelet kustomize schemas";
-    for need in needs.split(' ') {
-        needs::obtain(sh, need)?;
-    }
+    prepare_kubelets(sh, "coredns")?;
     let test = checks::with_pods(sh, "TestEgress", "egress")?;
     Ok(test.arg("-cilium").arg(programs).run()?)
 }
@@ -125,14 +113,18 @@ pub(super) fn run_egress(sh: &Shell, programs: &Path) -> Result<()> {
 pub(super) fn run_volumes(sh: &Shell, programs: &Path) -> Result<()> {
     let supplied = ["k8up", "k8up-chart", "rclone", "restic"];
     check_supplied(programs, &supplied, "docs/develop/testing.md")?;
-    Build::WithoutSdks.compile(sh, &["--bins"])?;
-    let needs = "age charts cni-plugins containerd coredns flux-live helm kubelet kustomize schemas \
-                 sops versitygw";
-    for need in needs.split(' ') {
-        needs::obtain(sh, need)?;
-    }
+    prepare_kubelets(sh, "age coredns sops versitygw")?;
     let test = checks::with_pods(sh, "TestVolumes", "volumes")?;
     Ok(test.arg("-volumes").arg(programs).run()?)
+}
+
+/// Gets what each test with real kubelets needs, and the further needs in a list with spaces.
+fn prepare_kubelets(sh: &Shell, further: &str) -> Result<()> {
+    const COMMON: &str =
+        "root charts cni-plugins containerd flux-live helm kubelet kustomize schemas";
+    Build::WithoutSdks.compile(sh, &["--bins"])?;
+    let mut all = COMMON.split(' ').chain(further.split(' '));
+    all.try_for_each(|need| needs::obtain(sh, need))
 }
 
 fn check_supplied(programs: &Path, names: &[&str], page: &str) -> Result<()> {

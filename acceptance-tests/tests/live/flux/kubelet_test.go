@@ -38,7 +38,7 @@ func (c *cluster) serveLog(tunnel net.Conn) {
 
 // preparePod lets KWOK start a scheduled pod if everything exists that a kubelet would mount or read for it.
 func (c *cluster) preparePod(pod object) error {
-	if pod.text("spec", "nodeName") == "" || pod.text("spec", "nodeSelector", "inferadb.com/pool") == "real" || pod.is(readyToStart) {
+	if c.get("Node", "", pod.text("spec", "nodeName")).text("metadata", "labels", playedByKWOK) == "" || pod.is(readyToStart) {
 		return nil
 	}
 	if err := errors.Join(c.checkReferences(pod), c.generateGatewayCertificates(pod)); err != nil {
