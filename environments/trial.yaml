@@ -2,7 +2,7 @@
 # After a change, run `flux inferadb init trial` and commit the result.
 
 # Format of this file. `flux inferadb upgrade` changes it.
-format: 3
+format: 5
 
 # What the environment is for. Choose it before `bootstrap`.
 profile: trial

@@ -1,6 +1,6 @@
-# The environment's file as this region runs it. Its cluster's folder is generated from these values.
-# Only `flux inferadb apply` changes them, except for the image tags.
-format: 3
+# The values from which this region's folder in flux/clusters is generated. `flux inferadb init` writes them.
+# While a change needs further steps, `flux inferadb apply` does.
+format: 5
 profile: staging
 release: local
 components: [monitoring, dashboards, logs, traces, long-term-metrics, network-flows, costs, canaries, policies, scans, rate-limits, tailscale, foundationdb, inferadb]

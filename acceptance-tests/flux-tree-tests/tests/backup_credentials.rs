@@ -75,13 +75,15 @@ fn adds_the_sidecar_to_labelled_workloads() {
         fs::create_dir_all(path.parent().unwrap()).unwrap();
         fs::write(path, text).unwrap();
     }
-    let mut kustomization = yaml("flux/clusters/prod-nyc1/role/active/apps.yaml");
+    let mut kustomization = yaml("flux/clusters/prod-nyc1/apps.yaml");
     kustomization["spec"]["path"] = json!("./apps");
     kustomization["spec"]
         .as_object_mut()
         .unwrap()
         .retain(|key, _| key != "decryption" && key != "components");
-    let job = json!({"kustomization": kustomization, "objects": read("flux/clusters/prod-nyc1/cluster-settings.yaml")});
+    let files = ["cluster-settings.yaml", "state/role.yaml"];
+    let objects = files.map(|file| read(&format!("flux/clusters/prod-nyc1/{file}")));
+    let job = json!({"kustomization": kustomization, "objects": objects.join("---\n")});
     let answers = answers_for(source.path(), &[job]);
     let objects = answers[0]["objects"]
         .as_array()

@@ -52,11 +52,7 @@ fn init_derives_the_settings_that_the_tests_use() {
         }
         draft.start_over_everywhere();
         let files = draft.environment().unwrap().generated_files().unwrap();
-        for name in [
-            "cluster-settings.yaml",
-            "controllers.yaml",
-            "role/active/database.yaml",
-        ] {
+        for name in ["cluster-settings.yaml", "controllers.yaml", "database.yaml"] {
             let path = format!("flux/clusters/{cluster}/{name}");
             let file = files.iter().find(|file| file.path == path).unwrap();
             let expected = fs::read_to_string(copy.path().join(&path)).unwrap();

@@ -49,7 +49,7 @@ fn the_instances_of_flux_differ_only_in_their_sync() {
     }
 }
 
-/// Nothing between the file and the cluster changes a layer.
+/// Nothing between the file and the cluster changes a layer, except for its role.
 #[test]
 #[ignore = "needs flux-oracle"]
 fn each_layer_is_applied_as_it_is_written() {
@@ -57,10 +57,10 @@ fn each_layer_is_applied_as_it_is_written() {
     for built in layers.filter(|built| built.kind() == "Kustomization") {
         let (cluster, name) = (&built.cluster, built.name());
         let role = settings(cluster)["DATABASE_ROLE"].take();
-        let of_role = format!("role/{}/{name}.yaml", role.as_str().unwrap());
         let files = files(&format!("flux/clusters/{cluster}"));
-        let text = files.get(&of_role).or(files.get(&format!("{name}.yaml")));
-        let written: Json = serde_saphyr::from_str(text.unwrap()).unwrap();
+        let text = &files[&format!("{}.yaml", name.trim_prefix("cluster-"))];
+        let text = text.replace("${DATABASE_ROLE}", role.as_str().unwrap());
+        let written: Json = serde_saphyr::from_str(&text).unwrap();
         assert_eq!(built.object["spec"], written["spec"], "{cluster}: {name}");
     }
 }

@@ -52,6 +52,7 @@ impl TreeCopy {
         // No cluster runs from the copy.
         draft.start_over_everywhere();
         draft.save(&self.path()).unwrap();
+        self.follow_branch();
         for path in terraform::files(&self.environment(name)).keys() {
             if path.ends_with("/backend.tf") {
                 fs::remove_file(self.path().join(path)).unwrap();

@@ -5,13 +5,14 @@ use std::ops::{Deref, DerefMut};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use inferadb_environment::terraform::FLUX_FILE;
 use ipnet::Ipv4Net;
 use sandbox::Object;
 use sandbox::{Sandbox, SandboxConfig};
 use serde_json::Value as Json;
 use terraform_driver::workspace::Install;
 use terraform_driver::{Kind, Outcome, Tool, Workspace};
-use test_support::folders::{copy_except, names};
+use test_support::folders::{copy_except, files_below, names};
 use test_support::repository;
 
 use crate::hashicorp::{HashicorpProvider, reattach};
@@ -36,7 +37,18 @@ impl TreeCopy {
         ] {
             copy(&repository().join(folder), &workspace.path().join(folder));
         }
-        Self { workspace }
+        let copy = Self { workspace };
+        copy.follow_branch();
+        copy
+    }
+
+    /// Lets the roots do without a Git repository, which the copy is not.
+    pub(crate) fn follow_branch(&self) {
+        let roots = files_below(&self.path().join("terraform/environments"));
+        for file in roots.iter().filter(|file| file.ends_with(FLUX_FILE)) {
+            let text = "resource \"inferadb_flux\" \"this\" {\n  follow_branch = true\n}\n";
+            fs::write(file.with_file_name("flux_override.tf"), text).unwrap();
+        }
     }
 
     /// Returns a copy for commands that need no provider.

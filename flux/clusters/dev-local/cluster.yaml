@@ -1,7 +1,7 @@
 # Generated from environments/dev.yaml by `flux inferadb init dev`. Do not edit.
 
 # What `flux inferadb` knows about this cluster. Flux does not read it.
-format: 3
+format: 5
 name: dev-local
 environment: dev
 region: local

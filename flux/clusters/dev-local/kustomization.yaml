@@ -11,5 +11,4 @@ resources:
 - flux-system/flux-instance.yaml
 - operations.yaml
 - sources.yaml
-components:
-- role
+- state.yaml

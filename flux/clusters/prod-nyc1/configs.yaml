@@ -84,6 +84,8 @@ spec:
     substituteFrom:
       - kind: ConfigMap
         name: cluster-settings
+      - kind: ConfigMap
+        name: cluster-state
       # The name of the load balancer in a cluster without a domain. It is not in Git, because the cloud chooses it.
       - kind: ConfigMap
         name: cluster-address

@@ -3,11 +3,12 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
+- apps.yaml
 - cluster-settings.yaml
 - configs.yaml
 - controllers.yaml
+- database.yaml
 - flux-system/flux-instance.yaml
 - operations.yaml
 - sources.yaml
-components:
-- role
+- state.yaml

@@ -1,7 +1,7 @@
 # Generated from environments/production.yaml by `flux inferadb init production`. Do not edit.
 
 # What `flux inferadb` knows about this cluster. Flux does not read it.
-format: 3
+format: 5
 name: prod-sfo1
 environment: production
 region: sfo1

@@ -53,6 +53,8 @@ spec:
     substituteFrom:
       - kind: ConfigMap
         name: cluster-settings
+      - kind: ConfigMap
+        name: cluster-state
   patches:
     # The metrics of all regions
     - patch: |

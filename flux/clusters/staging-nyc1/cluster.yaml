@@ -1,7 +1,7 @@
 # Generated from environments/staging.yaml by `flux inferadb init staging`. Do not edit.
 
 # What `flux inferadb` knows about this cluster. Flux does not read it.
-format: 3
+format: 5
 name: staging-nyc1
 environment: staging
 region: nyc1

@@ -1,7 +1,7 @@
 # Generated from environments/trial.yaml by `flux inferadb init trial`. Do not edit.
 
 # What `flux inferadb` knows about this cluster. Flux does not read it.
-format: 3
+format: 5
 name: trial-nyc1
 environment: trial
 region: nyc1

@@ -13,6 +13,10 @@ pub const MAX_DISRUPTION: &str = "INFERADB_MAX_DISRUPTION";
 /// still fails while the cluster is held.
 pub const PREVIEW_DESTROY: &str = "INFERADB_PREVIEW_DESTROY";
 
+/// The environment variable with which the plugin takes over the checks of `inferadb_flux`. It has
+/// compared the rendered objects, pushes before the apply, and waits for Flux itself.
+pub const PLUGIN_FOLLOWS_FLUX: &str = "INFERADB_PLUGIN_FOLLOWS_FLUX";
+
 /// The most that an apply does to running nodes. Each level includes those before it. The restart
 /// of a cluster's only API server counts as a reboot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum, Serialize, Deserialize)]

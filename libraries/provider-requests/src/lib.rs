@@ -24,7 +24,7 @@ use clouds::CloudRegion;
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
-pub use disruption::{Disruption, MAX_DISRUPTION, PREVIEW_DESTROY};
+pub use disruption::{Disruption, MAX_DISRUPTION, PLUGIN_FOLLOWS_FLUX, PREVIEW_DESTROY};
 pub use reply::{Outcome, Problem, ProblemKind, Reply};
 pub use request::Request;
 pub use secret_text::{NewKey, SecretText};

@@ -3,7 +3,7 @@
 
 use std::str::FromStr;
 
-use provider_requests::{Disruption, MAX_DISRUPTION, PREVIEW_DESTROY};
+use provider_requests::{Disruption, MAX_DISRUPTION, PLUGIN_FOLLOWS_FLUX, PREVIEW_DESTROY};
 use tf_provider::{Diagnostic, Value};
 
 use crate::gate::{Gate, SKIP_GATE};
@@ -23,6 +23,17 @@ pub(crate) struct Safeguards {
     pub(crate) rebuild_inventory: bool,
     /// Whether the plan of a destroy only lists what it would delete once the holds allow it.
     pub(crate) previews_destroy: bool,
+    /// Who judges a new revision of Flux' folder.
+    pub(crate) revisions: Judge,
+}
+
+/// Who refuses a revision that deletes data, and waits until Flux has deployed it.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Judge {
+    #[default]
+    Provider,
+    /// It renders both revisions, so it knows what the provider can only suspect.
+    Plugin,
 }
 
 impl Safeguards {
@@ -38,6 +49,10 @@ impl Safeguards {
                 == Some(true),
             rebuild_inventory: variable(REBUILD_INVENTORY, "`true` or `false`")? == Some(true),
             previews_destroy: variable(PREVIEW_DESTROY, "`true` or `false`")? == Some(true),
+            revisions: match variable(PLUGIN_FOLLOWS_FLUX, "`true` or `false`")? {
+                Some(true) => Judge::Plugin,
+                _ => Judge::Provider,
+            },
         };
         if safeguards.strict_refresh && safeguards.skip_global_services {
             return Err(

@@ -94,9 +94,9 @@ func (c *cluster) bootstrapWithOperator(root string) *source {
 	check(c.define("fluxcd.controlplane.io"))
 	c.await("the operator's kinds are defined", c.definitionsAreEstablished)
 	credentials := object{"username": []byte("git"), "password": []byte(s.password), "ca.crt": authority.pem}
+	settings, state := settingsIn(filepath.Join(root, "flux/clusters", c.name))
 	c.install("kubectl", newObject("v1", "Namespace", "", fluxNamespace, nil), newSecret(fluxNamespace, "sops-age"),
-		newObject("v1", "Secret", fluxNamespace, fluxNamespace, object{"data": credentials}),
-		settingsIn(filepath.Join(root, "flux/clusters", c.name)), c.fluxInstance(s.dir))
+		newObject("v1", "Secret", fluxNamespace, fluxNamespace, object{"data": credentials}), settings, state, c.fluxInstance(s.dir))
 	c.start("flux-operator", filepath.Join(*appPrograms, "flux-operator"), "--storage-path="+filepath.Join(*appPrograms, "flux-operator-data"),
 		"--metrics-addr=0", "--health-addr=0", "--web-server-port=0", "--enable-leader-election=false")
 	c.await("Flux is installed", func() error {
@@ -104,6 +104,7 @@ func (c *cluster) bootstrapWithOperator(root string) *source {
 			c.need("Deployment.apps", fluxNamespace, "source-controller"), c.need("Deployment.apps", fluxNamespace, "kustomize-controller"))
 	})
 	c.runControllers(c.list("Deployment.apps"))
+	c.playTerraform(s)
 	return s
 }
 

@@ -63,14 +63,19 @@ func newCluster(t *testing.T, name string) *cluster {
 
 func (c *cluster) readSettings(root, name string) {
 	c.name = name
-	c.settings = settingsIn(filepath.Join(root, "flux/clusters", name)).at("data")
+	settings, state := settingsIn(filepath.Join(root, "flux/clusters", name))
+	c.settings = merged(settings, state).at("data")
 	environment := parse(read(root, "environments", c.settings.text("ENVIRONMENT")+".yaml"))[0]
 	c.region = merged(environment, environment.at("regions", c.settings.text("REGION")))
 }
 
-// settingsIn returns the ConfigMap cluster-settings of a cluster's directory, with the values of its role.
-func settingsIn(directory string) object {
-	return merged(parse(read(directory, "cluster-settings.yaml"))[0], parse(read(directory, "role/settings.yaml"))[0])
+// settingsIn returns the ConfigMaps cluster-settings and cluster-state of a cluster's directory.
+func settingsIn(directory string) (settings, state object) {
+	state = parse(read(directory, "state/role.yaml"))[0]
+	if tags, err := os.ReadFile(filepath.Join(directory, "state/image-tags.yaml")); err == nil {
+		state = merged(state, parse(string(tags))[0])
+	}
+	return parse(read(directory, "cluster-settings.yaml"))[0], state
 }
 
 func (c *cluster) path(name ...string) string {

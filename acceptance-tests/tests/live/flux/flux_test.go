@@ -13,6 +13,8 @@ const (
 	kustomizationKind = "Kustomization.kustomize.toolkit.fluxcd.io"
 	instanceKind      = "FluxInstance.fluxcd.controlplane.io"
 	sourceGroup       = "source.toolkit.fluxcd.io"
+	// Terraform keeps this source at the commit from which the root Kustomization syncs.
+	revisionSource = "revision"
 	// source-controller only sees sources with this label. The others are on the internet.
 	onLoopback = "flux-live.inferadb.com/on-loopback"
 )
@@ -39,13 +41,23 @@ func (c *cluster) bootstrapFrom(root string, s *source) {
 	c.defineFlux()
 
 	c.install("kubectl", newObject("v1", "Namespace", "", fluxNamespace, nil), newSecret(fluxNamespace, "sops-age"), instance)
-	c.install("kubectl", settingsIn(directory))
+	settings, state := settingsIn(directory)
+	c.install("kubectl", settings, state)
 	if name := s.sync.text("pullSecret"); name != "" {
 		credentials := object{"username": []byte("git"), "password": []byte(s.password), "ca.crt": authority.pem}
 		c.install("kubectl", newObject("v1", "Secret", fluxNamespace, name, object{"data": credentials}))
 	}
 
 	c.startFlux(instance, s)
+	c.playTerraform(s)
+}
+
+// playTerraform creates the source of the root Kustomization, as if an apply followed each push.
+func (c *cluster) playTerraform(s *source) {
+	if s.sync.text("kind") == "GitRepository" {
+		c.note("terraform apply", "moves the source `revision` with each push")
+		c.install("terraform", s.object(revisionSource))
+	}
 }
 
 func (c *cluster) defineFlux() {
@@ -93,15 +105,8 @@ func (c *cluster) runControllers(objects []object) {
 // controllers' flags.
 func (c *cluster) objectsOfInstance(instance object, s *source) []object {
 	kind := s.sync.text("kind")
-	spec := object{"interval": "1m", "url": s.url, "ref": object{"name": s.sync["ref"]}}
-	if kind == "OCIRepository" {
-		spec["ref"] = object{"tag": s.sync["ref"]}
-	}
-	if name := s.sync.text("pullSecret"); name != "" {
-		spec["secretRef"] = object{"name": name}
-	}
 	objects := []object{
-		newObject(sourceGroup+"/v1", kind, fluxNamespace, fluxNamespace, object{"metadata": object{"labels": object{onLoopback: "true"}}, "spec": spec}),
+		s.object(fluxNamespace),
 		newObject("kustomize.toolkit.fluxcd.io/v1", "Kustomization", fluxNamespace, fluxNamespace, object{"spec": object{
 			"interval": "10m", "path": s.sync["path"], "prune": true, "sourceRef": object{"kind": kind, "name": fluxNamespace},
 		}}),
@@ -162,6 +167,9 @@ func (c *cluster) requestReconciliation(o object) string {
 func (c *cluster) push(s *source) string {
 	revision := s.publish()
 	c.requestReconciliation(c.get(s.sync.text("kind")+"."+sourceGroup, fluxNamespace, fluxNamespace))
+	if s.sync.text("kind") == "GitRepository" {
+		c.requestReconciliation(c.get("GitRepository."+sourceGroup, fluxNamespace, revisionSource))
+	}
 	return revision
 }
 

@@ -20,9 +20,9 @@ var (
 	forTerraform = flag.Bool("for-terraform", false, "whether the resource inferadb_flux installs Flux, for TestServe")
 )
 
-// TestServe provides a cluster to the tests of `flux inferadb bootstrap`. It prints the path of a kubeconfig, and ends when its
-// standard input closes. Flux starts once somebody has installed flux-operator and applied a FluxInstance.
-// With -for-terraform, it first prints the address of a proxy, and Flux starts once its Deployments exist.
+// TestServe provides a cluster to the tests of `flux inferadb bootstrap`. It prints the address of a proxy for the provider and the
+// path of a kubeconfig, and ends when its standard input closes. Flux starts once somebody has installed flux-operator and applied a FluxInstance.
+// With -for-terraform, Flux starts once its Deployments exist.
 func TestServe(t *testing.T) {
 	if *served == "" {
 		t.Skip("the suite `bootstrap` starts it")
@@ -52,9 +52,7 @@ func TestServe(t *testing.T) {
 		})
 		return !isClosed()
 	}
-	if *forTerraform {
-		fmt.Println("proxy:", c.startProxy())
-	}
+	fmt.Println("proxy:", c.startProxy())
 	fmt.Println("kubeconfig:", c.path("kubeconfig"))
 
 	if *forTerraform {

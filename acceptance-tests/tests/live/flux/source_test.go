@@ -56,6 +56,19 @@ func (c *cluster) newSource(root string, sync object) *source {
 	return s
 }
 
+// object returns a Flux source that follows the branch.
+func (s *source) object(name string) object {
+	kind := s.sync.text("kind")
+	spec := object{"interval": "1m", "url": s.url, "ref": object{"name": s.sync["ref"]}}
+	if kind == "OCIRepository" {
+		spec["ref"] = object{"tag": s.sync["ref"]}
+	}
+	if secret := s.sync.text("pullSecret"); secret != "" {
+		spec["secretRef"] = object{"name": secret}
+	}
+	return newObject(sourceGroup+"/v1", kind, fluxNamespace, name, object{"metadata": object{"labels": object{onLoopback: "true"}}, "spec": spec})
+}
+
 func (s *source) serveGit(w http.ResponseWriter, r *http.Request) {
 	if _, password, _ := r.BasicAuth(); password != s.password {
 		http.Error(w, "the repository is private", http.StatusUnauthorized)

@@ -5,6 +5,8 @@ use std::fs;
 use std::process::Stdio;
 use std::time::Duration;
 
+use inferadb_environment::Environment;
+use ipnet::Ipv4Net;
 use provider_requests::cluster::IssueKubeconfig;
 use provider_requests::{COMMAND, Request as _};
 use test_support::{program, repository, schemas};
@@ -60,6 +62,13 @@ fn replace_kubeconfigs(laptop: &Laptop, cluster: &str, kubeconfig: &str) {
     ));
 }
 
+/// Returns the network in which the provider reaches a cluster.
+fn network_of(laptop: &Laptop, cluster: &str) -> Ipv4Net {
+    let (name, region) = cluster.split_once('-').unwrap();
+    let environment = Environment::open(&laptop.path(""), name).unwrap();
+    environment.region(region).unwrap().cidr_block
+}
+
 /// The cluster stops when this is dropped, because its standard input closes.
 pub(super) struct LiveCluster {
     _process: Child,
@@ -67,7 +76,7 @@ pub(super) struct LiveCluster {
 }
 
 impl LiveCluster {
-    /// Starts the cluster, and makes the laptop's provider issue its kubeconfig.
+    /// Starts the cluster, and makes the laptop's provider issue its kubeconfig and talk to it.
     pub(super) async fn start(laptop: &Laptop, cluster: &str) -> Self {
         let harness = program("flux-live");
         let tools = harness.ancestors().nth(2).unwrap();
@@ -94,9 +103,13 @@ impl LiveCluster {
             .spawn()
             .unwrap();
         let mut lines = BufReader::new(process.stdout.take().unwrap()).lines();
+        let network = network_of(laptop, cluster);
         let announced = tokio::time::timeout(Duration::from_mins(10), async {
             let mut log = Vec::new();
             while let Some(line) = lines.next_line().await.unwrap() {
+                if let Some(proxy) = line.strip_prefix("proxy: ") {
+                    sandbox::kube_api::forward_flux(network, proxy.parse().unwrap());
+                }
                 match line.strip_prefix("kubeconfig: ") {
                     Some(path) => return path.to_owned(),
                     None => log.push(line),

@@ -121,6 +121,49 @@ spec:
                   node-role.kubernetes.io/control-plane: ""
                 tolerations:
                   - { key: node-role.kubernetes.io/control-plane, operator: Exists, effect: NoSchedule }
+      # This folder deploys with `terraform apply`, which moves that source.
+      - patch: |
+          - op: add
+            path: /spec/sourceRef/name
+            value: revision
+        target:
+          kind: Kustomization
+          name: flux-system
+      # Only the Kustomizations with a role or with `follows` get variables.
+      - patch: |
+          - op: add
+            path: /spec/postBuild
+            value:
+              substituteFrom:
+              - kind: ConfigMap
+                name: cluster-state
+              substituteStrategy: Always
+          - op: add
+            path: /spec/patches
+            value:
+            - patch: |
+                apiVersion: v1
+                kind: Any
+                metadata:
+                  annotations:
+                    kustomize.toolkit.fluxcd.io/substitute: disabled
+                  name: any
+              target:
+                labelSelector: '!inferadb.com/has-variables'
+        target:
+          kind: Kustomization
+          name: flux-system
+      # The root needs a ConfigMap of its child.
+      - patch: |
+          apiVersion: v1
+          kind: Any
+          metadata:
+            annotations:
+              waive.inferadb.com/order: '`bootstrap` creates the first cluster-state'
+            name: any
+        target:
+          kind: Kustomization
+          name: flux-system
   sync:
     kind: GitRepository
     url: https://github.com/inferadb/deploy.git

@@ -120,6 +120,14 @@ spec:
                   node-role.kubernetes.io/control-plane: ""
                 tolerations:
                   - { key: node-role.kubernetes.io/control-plane, operator: Exists, effect: NoSchedule }
+      # This folder deploys with `terraform apply`, which moves that source.
+      - patch: |
+          - op: add
+            path: /spec/sourceRef/name
+            value: revision
+        target:
+          kind: Kustomization
+          name: flux-system
   sync:
     kind: GitRepository
     url: https://github.com/inferadb/deploy.git

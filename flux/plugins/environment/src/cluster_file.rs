@@ -170,7 +170,8 @@ impl ClusterFile {
         let text = tree.text(&path).unwrap_or_default();
         let Some(name) = source_of(&text) else {
             // Flux does not need this file, so it can be missing from a running cluster.
-            let has_role = tree.has_file(&format!("{folder}/{ROLE_SETTINGS}"));
+            let has = |file: &&str| tree.has_file(&format!("{folder}/{file}"));
+            let has_role = [ROLE_SETTINGS, migration::ROLE_COMPONENT].iter().any(has);
             let missing = deployed::missing(&format!("{folder}/{}", Self::NAME));
             return if has_role { Err(missing) } else { Ok(None) };
         };

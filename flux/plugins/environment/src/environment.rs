@@ -40,7 +40,7 @@ impl Environment {
     /// Reads an environment as its active region runs it, and ignores its file.
     pub fn open_deployed(root: &Path, name: &str) -> Result<Self> {
         let tree = Tree::from_folder(root)?;
-        Self::from_text(&tree, name, &deployed::deployed_text(&tree, name)?)
+        Self::as_stored(&tree, name, &deployed::deployed_text(&tree, name)?)
     }
 
     /// Reads an environment from the files of a repository.
@@ -62,6 +62,11 @@ impl Environment {
 
     /// Reads an environment as if its file had this text.
     pub fn from_text(tree: &Tree, name: &str, text: &str) -> Result<Self> {
+        Self::as_stored(tree, name, text).map(Self::followed)
+    }
+
+    /// The same, but each region keeps the values that the repository has for it.
+    pub(crate) fn as_stored(tree: &Tree, name: &str, text: &str) -> Result<Self> {
         validation::check_name(name).map_err(EnvironmentError::Usage)?;
         let file = file_of(name);
         let mut values = validation::read_values(&file, text)?;
@@ -242,6 +247,12 @@ impl Environment {
     /// Returns the folder that Flux syncs in a region.
     pub fn cluster_folder(&self, region: &Region) -> String {
         format!("flux/clusters/{}", self.cluster_name(region))
+    }
+
+    /// Returns whether Terraform moves the revision from which a region syncs its folder. Dev runs
+    /// the working tree, and the region of a drill follows the branch.
+    pub(crate) fn has_revision(&self, region: &Region) -> bool {
+        self.profile().is_on_cloud() && !region.drill
     }
 
     /// Returns the release that a region should run. Its Terraform root follows this one.

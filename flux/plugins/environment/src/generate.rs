@@ -1,5 +1,5 @@
 //! All files that follow from an environment's file, and the changes that commands make to them.
-//! A cluster's folder follows its region's deployed values instead, so a merge does not change it.
+//! While a change is pending, a cluster's folder keeps the values that its region has reached.
 
 use std::collections::BTreeMap;
 use std::path::Path;

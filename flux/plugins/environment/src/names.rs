@@ -24,5 +24,13 @@ pub(crate) const POSTGRES: &str = "postgres";
 pub(crate) const POSTGRES_CLUSTERS: &str = "postgres(-v[0-9]+)?";
 /// The file in a cluster's folder with the ConfigMap `cluster-settings`.
 pub const CLUSTER_SETTINGS: &str = "cluster-settings.yaml";
-/// The file in a cluster's folder that adds the role's values to that ConfigMap.
-pub const ROLE_SETTINGS: &str = "role/settings.yaml";
+/// The ConfigMap with the role and the image tags, and the Flux Kustomization that applies it.
+pub const CLUSTER_STATE: &str = "cluster-state";
+/// The directory of that Kustomization in a cluster's folder.
+pub(crate) const STATE_FOLDER: &str = "state";
+/// The file in a cluster's folder with that ConfigMap, and the role's values.
+pub const ROLE_SETTINGS: &str = "state/role.yaml";
+/// The file in a cluster's folder that adds the image tags to that ConfigMap.
+pub const IMAGE_TAGS: &str = "state/image-tags.yaml";
+/// The key of `cluster-settings` in which Terraform records the values that a region runs.
+pub const RUNNING_VALUES: &str = "ENVIRONMENT_VALUES";

@@ -1,7 +1,6 @@
 //! What the file of an environment has and its regions do not, and the commits that deploy it.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
 
 use inferadb_fleet::repository::tree::Tree;
 use serde::Deserialize as _;
@@ -11,23 +10,8 @@ use crate::changes::{self, DeployedValues, KeyChange, Observed, Overlap, Stage, 
 use crate::deployed::{self, applied_file};
 use crate::environment::{Environment, file_of};
 use crate::error::{EnvironmentError, Result};
-use crate::settings::{App, Region, Settings};
+use crate::settings::{App, Change, Region, Settings};
 use crate::{migration, user_patches};
-
-/// Returns the changes that await `apply` in each region of an environment, at a commit. It works
-/// with the files of any release.
-pub fn merged_changes(
-    root: &Path,
-    commit: &str,
-    name: &str,
-) -> Result<BTreeMap<String, Vec<KeyChange>>> {
-    let (values, regions) = read_values(&Tree::from_commit(root, commit, "")?, name)?;
-    let changes = |(region, current): (String, DeployedValues)| {
-        let changes = current.changes(&values, &region);
-        (region, changes)
-    };
-    Ok(regions.into_iter().map(changes).collect())
-}
 
 /// Returns the repository as it is after `apply`, if apps or patches await that. An environment whose
 /// files cannot be generated stays as it is, and the rule `generated` says why.
@@ -66,7 +50,10 @@ pub fn pending_notes(tree: &Tree) -> Vec<String> {
 }
 
 /// Returns the values of an environment's file and the deployed values, without checking them.
-fn read_values(tree: &Tree, name: &str) -> Result<(Json, BTreeMap<String, DeployedValues>)> {
+pub(crate) fn read_values(
+    tree: &Tree,
+    name: &str,
+) -> Result<(Json, BTreeMap<String, DeployedValues>)> {
     let file = file_of(name);
     if !tree.has_file(&file) {
         return Ok(Default::default());
@@ -173,7 +160,14 @@ impl Environment {
         let mut changes = Vec::new();
         for (region, old) in read_values(base, self.name())?.1 {
             if let Some(new) = self.deployed.applied.get(&region) {
-                changes.extend(old.changes(&new.values, &region));
+                let waits = (self.region(&region)).is_ok_and(|it| self.syncs_revision_in(base, it));
+                let is_at_merge =
+                    |it: &KeyChange| !waits || it.declaration() == Some(Change::AtMerge);
+                changes.extend(
+                    old.changes(&new.values, &region)
+                        .into_iter()
+                        .filter(is_at_merge),
+                );
             }
         }
         Ok(changes)
@@ -235,7 +229,7 @@ impl Environment {
             return self.check_new_risks();
         };
         Err(EnvironmentError::Usage(format!(
-            "{refusal} If {region} has no cluster, run `flux inferadb init {}` with `--force`.",
+            "{refusal} If {region} has no cluster, or never got the earlier value, run `flux inferadb init {}` with `--force`.",
             self.name()
         )))
     }
@@ -322,7 +316,7 @@ impl Environment {
     }
 
     /// Returns the environment as the active region knows it, with each region's own nodes.
-    pub fn as_deployed(&self) -> Result<Self> {
+    pub(crate) fn as_deployed(&self) -> Result<Self> {
         let Some(active) = self.deployed.applied.get(self.active_region()) else {
             return Ok(self.clone());
         };

@@ -11,10 +11,10 @@ use crate::cluster_file::ClusterFile;
 use crate::deployed::{self, Roles, invalid, roles_file};
 use crate::environment::Environment;
 use crate::error::{EnvironmentError, Result};
-use crate::flux::{role_files, role_values};
+use crate::flux::{role_file, role_values};
 use crate::generated_file::{GeneratedFile, header, source_of};
 use crate::migration;
-use crate::names::CLUSTER_SETTINGS;
+use crate::names::{CLUSTER_SETTINGS, ROLE_SETTINGS};
 
 impl Environment {
     /// Returns the active region of an environment, whatever its file says.
@@ -51,14 +51,16 @@ impl Environment {
         let mut files = vec![GeneratedFile::new(&tree, file, roles.text())];
         for (folder, cluster) in &clusters {
             let values = role_values(cluster, &roles, active.dns_address);
-            if let Some(settings) = migration::with_role(&tree, folder, &values) {
-                files.push(settings);
-                continue;
-            }
-            for (file, text) in role_files(cluster, &roles, active.dns_address) {
-                let path = format!("{folder}/{file}");
-                files.push(GeneratedFile::new(&tree, path, header(name) + &text));
-            }
+            files.extend(
+                migration::with_role(&tree, folder, cluster, &values).unwrap_or_else(|| {
+                    let text = header(name) + &role_file(cluster, &values);
+                    vec![GeneratedFile::new(
+                        &tree,
+                        format!("{folder}/{ROLE_SETTINGS}"),
+                        text,
+                    )]
+                }),
+            );
         }
         Ok(files)
     }

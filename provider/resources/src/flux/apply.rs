@@ -19,6 +19,7 @@ use super::sync::{self, DECRYPTION_KEY, ROLLOUT, Target};
 use super::validators::SecretValues;
 use super::{install, readiness, secrets, wait};
 use crate::provider_data::ProviderData;
+use crate::safeguards::Judge;
 use crate::values::{list_value, string_set};
 
 /// The key of the ConfigMap [`ROLLOUT`] with the objects that failed before the first attempt.
@@ -36,9 +37,25 @@ where
     R: Resource<ProviderData = ProviderData, Model = FluxModel, Private = Private>,
 {
     pub(super) async fn run(self, plan: &FluxModel) -> Result<Private, Diagnostics> {
+        // Otherwise, the cluster would follow the branch.
+        if plan.revision.is_unknown() {
+            let error = Diagnostic::error("The folder is not in a pushed commit").at(path!("path"));
+            let detail = "Nothing was changed. Run `terraform plan` for the cause.";
+            return Err(error.detail(detail).into());
+        }
         let id = plan.cluster_id.require("cluster_id")?;
         let cluster = Cluster::open(&self.cx.provider_data, id, Patience::Repeatedly).await?;
         let sync = Target::of(plan)?;
+        let is_judge = self.cx.provider_data.safeguards.revisions == Judge::Provider;
+        if install::is_awaited(&cluster, &sync).await? {
+            if is_judge {
+                self.cx.warn(without_flux(&cluster));
+            }
+            return Ok(Private {
+                revision: self.revision,
+                ..self.private
+            });
+        }
         let no_secrets = SecretValues::new();
         let given = plan.secrets_wo.known().unwrap_or(&no_secrets);
         let obsolete = self.obsolete_secrets(plan);
@@ -54,12 +71,14 @@ where
             accepted: accepted(plan),
             accepted_before: self.prior.map_or_default(accepted),
         };
-        change.check(&live)?;
+        if is_judge {
+            change.check(&live)?;
+        }
         self.check_secrets(&cluster, plan, &obsolete).await?;
         let initial_values = Missing::observe(&cluster, plan).await?;
         initial_values.check(&cluster.name, self.prior)?;
         let sha256 = plan.manifests_sha256.require("manifests_sha256")?;
-        let installation = if install::is_needed(&live, sha256) {
+        let installation = if sync.given_source.is_none() && install::is_needed(&live, sha256) {
             install::download(plan.manifests_url.require("manifests_url")?, sha256).await?
         } else {
             Vec::new()
@@ -87,14 +106,16 @@ where
         for (_, object) in sync.objects(&live, has_credentials) {
             cluster.apply(&object).await?;
         }
-        wait::until_ready(&cluster, &failed_before, self.cx.deadline_after_waits()).await?;
+        if is_judge {
+            wait::until_ready(&cluster, &failed_before, self.cx.deadline_after_waits()).await?;
+            self.warn_of_gaps(&cluster, &sync, &failed_before).await?;
+        }
 
         // The old revision may have used them until now.
         remove_secrets(&cluster, plan, &obsolete).await?;
         for source in sync.obsolete_sources(&live) {
             cluster.delete(GIT_SOURCE, source).await?;
         }
-        self.warn_of_old_failures(&cluster, &failed_before).await?;
         let rollout = Id::of_flux(CONFIG_MAP, ROLLOUT);
         cluster.delete(CONFIG_MAP, &rollout).await?;
         Ok(Private {
@@ -169,15 +190,25 @@ where
         Ok(())
     }
 
-    async fn warn_of_old_failures(
+    /// Names what the wait has not covered.
+    async fn warn_of_gaps(
         &self,
         cluster: &Cluster,
+        sync: &Target<'_>,
         failed_before: &BTreeSet<Id>,
     ) -> Result<(), Diagnostic> {
-        if failed_before.is_empty() {
+        if failed_before.is_empty() && sync.given_source.is_none() {
             return Ok(());
         }
         let live = cluster.list(&readiness::KINDS, None).await?;
+        if let Some(source) = sync.given_source.filter(|_| !sync.is_read(&live)) {
+            let summary = format!("Cluster `{}` does not read the revision", cluster.name);
+            self.cx.warn(Diagnostic::warning(summary).detail(format!(
+                "The {} has another source, so a change does not wait for an apply. Set its \
+                 `sourceRef` to the GitRepository `{source}`.",
+                sync::root_id()
+            )));
+        }
         let is_unready = |id: &&Id| live.get(id).is_some_and(|object| !object.is("Ready"));
         let lines = failed_before.iter().filter(is_unready);
         let lines: String = lines.map(|id| format!("- {id}\n")).collect();
@@ -190,6 +221,14 @@ where
         }
         Ok(())
     }
+}
+
+fn without_flux(cluster: &Cluster) -> Diagnostic {
+    let summary = format!("Cluster `{}` has no Flux yet", cluster.name);
+    Diagnostic::warning(summary).at(path!("source_name")).detail(
+        "Nothing of the folder was deployed. Install Flux, and apply again. In a generated root, \
+         `flux inferadb bootstrap` does both.",
+    )
 }
 
 /// Deletes Secrets of `secrets_wo`. Those that must exist, or that have generated keys too, only

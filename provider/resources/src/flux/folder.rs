@@ -15,6 +15,7 @@ use super::defined::{Defined, items, normal, scalars, text};
 pub(super) const SETTINGS: &str = "cluster-settings";
 
 const KUSTOMIZATION_FILES: [&str; 3] = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
+const PLUGINS: [&str; 3] = ["generators", "transformers", "validators"];
 
 const MAX_DEPTH: usize = 50;
 /// A base counts once for each overlay that includes it.
@@ -22,7 +23,7 @@ const MAX_INCLUSIONS: usize = 20_000;
 
 #[derive(Debug, Default)]
 pub(super) struct Folder {
-    /// The folder, and what it includes from elsewhere, from the root of the repository.
+    /// The files and directories that its build reads, from the root of the repository.
     pub(super) inputs: BTreeSet<String>,
     pub(super) objects: BTreeSet<Defined>,
     /// The folder's own keys of [`SETTINGS`].
@@ -39,7 +40,6 @@ impl Folder {
             folder: Self::default(),
             inclusions: 0,
         };
-        reader.folder.add_input(path);
         let objects = reader.include(path, Vec::new(), 0)?;
         Ok(Self {
             objects: objects.into_iter().collect(),
@@ -129,12 +129,18 @@ impl Reader<'_> {
         }
         let files = KUSTOMIZATION_FILES.map(|name| normal(&format!("{path}/{name}")));
         if let Some(file) = files.iter().find(|file| self.root.join(file).is_file()) {
+            self.folder.add_input(file);
             for kustomization in self.documents(file)? {
+                // The configuration of a plugin can name further files.
+                if PLUGINS.iter().any(|key| kustomization.get(key).is_some()) {
+                    self.folder.add_input(path);
+                }
                 objects = self.kustomize(path, &kustomization, objects, depth + 1)?;
             }
             return Ok(objects);
         }
         // Flux then lists all YAML files, and all directories.
+        self.folder.add_input(path);
         let unreadable = |error| format!("`{path}`: {error}");
         for entry in fs::read_dir(self.root.join(path)).map_err(unreadable)? {
             let entry = entry.map_err(unreadable)?;
@@ -241,7 +247,8 @@ mod tests {
         ]);
         assert_eq!(names(&folder), ["https://example.com/x", "shop"]);
         let inputs = Vec::from_iter(folder.inputs);
-        assert_eq!(inputs, ["clusters/a", "clusters/base", "shared/b.txt"]);
+        let own = "clusters/a/kustomization.yaml";
+        assert_eq!(inputs, [own, "clusters/base", "shared/b.txt"]);
     }
 
     #[test]

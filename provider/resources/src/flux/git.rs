@@ -104,7 +104,12 @@ pub(super) fn find(
     let folder = Folder::read(&checkout.root, path)
         .map_err(|problem| refusal("is unreadable", format!("{problem}. Correct that file.")))?;
     let inputs: Vec<&str> = folder.inputs.iter().map(String::as_str).collect();
-    let changes = checkout.read(&["status", "--porcelain", "--untracked-files=all"], &inputs)?;
+    // A file that was deleted is no input any more.
+    let watched = [&inputs[..], &[path]].concat();
+    let changes = checkout.read(
+        &["status", "--porcelain", "--untracked-files=all"],
+        &watched,
+    )?;
     if !changes.is_empty() {
         let detail = format!("{changes}\n\nFlux only sees commits. Commit and push the changes.");
         return Err(refusal("has changes that are not committed", detail));

@@ -5,7 +5,9 @@ use sha2::{Digest as _, Sha256};
 use talos::download::Download;
 use tf_provider::{Diagnostic, path};
 
-use super::object::{DEPLOYMENT, Id, Objects};
+use super::cluster::Cluster;
+use super::object::{DEPLOYMENT, FLUX_NAMESPACE, Id, Object, Objects};
+use super::sync::Target;
 
 /// The controllers that `flux install` has by default. The release's file has further ones.
 const CONTROLLERS: [&str; 4] = [
@@ -16,6 +18,16 @@ const CONTROLLERS: [&str; 4] = [
 ];
 /// The annotation of a controller with the checksum of the file that it is from.
 const CHECKSUM: &str = "inferadb.com/manifests-sha256";
+
+/// Returns whether the resource has to leave a cluster alone, because another tool has yet to
+/// install Flux.
+pub(super) async fn is_awaited(cluster: &Cluster, sync: &Target<'_>) -> Result<bool, Diagnostic> {
+    if sync.given_source.is_none() {
+        return Ok(false);
+    }
+    let controller = cluster.get::<Object>(DEPLOYMENT, Some(FLUX_NAMESPACE), CONTROLLERS[0]);
+    Ok(controller.await?.is_none())
+}
 
 /// Returns whether an apply has to install Flux. `deployments` are those in Flux' namespace.
 pub(super) fn is_needed(deployments: &Objects, sha256: &str) -> bool {

@@ -42,6 +42,11 @@ pub(crate) struct FluxModel {
     /// then needs no clone, and cannot refuse a commit that deletes data.
     #[attr(default = false)]
     pub(super) follow_branch: Value<bool>,
+    /// Name of a GitRepository in `flux-system` to keep at `revision`, in a cluster whose Flux another
+    /// tool manages. Let the root Kustomization read that source. The resource then installs nothing,
+    /// and only records the revision while the cluster has no Flux.
+    #[attr(optional, validate = validators::source_name)]
+    pub(super) source_name: Value<String>,
     /// Keys of the ConfigMap `cluster-settings` in `flux-system`, for `postBuild.substituteFrom`.
     /// The folder can define further keys of that ConfigMap. If both have a key, the values must
     /// be equal.
@@ -89,8 +94,8 @@ pub(crate) struct FluxModel {
     #[attr(default = MANIFESTS_SHA256.to_owned(), validate = validators::sha256)]
     pub(super) manifests_sha256: Value<String>,
 
-    /// The last commit that changed the folder, or a file that its kustomizations include. Null
-    /// with `follow_branch`.
+    /// The last commit that changed a file that the folder's kustomization includes, or any file of
+    /// a folder without one. Null with `follow_branch`.
     #[attr(computed, stable)]
     pub(super) revision: Value<String>,
     /// Out-of-band changes and unfinished work, which the next apply repairs.

@@ -11,6 +11,7 @@ use super::read::UNFINISHED;
 use super::sync::Target;
 use super::{generated, git};
 use crate::provider_data::ProviderData;
+use crate::safeguards::Judge;
 use crate::values::{string_set, strings};
 
 pub(super) fn validate(config: &FluxModel, diagnostics: &mut Diagnostics) {
@@ -59,7 +60,7 @@ pub(super) async fn update(
             (Some(before), Some(after)) => before.objects.is_subset(&after.objects),
             _ => plan.path == prior.path && after.is_none(),
         };
-    if cx.is_config_known && !only_adds {
+    if cx.is_config_known && !only_adds && is_judge(cx) {
         let sync = Target::of(plan)?;
         let change = Change {
             sync: &sync,
@@ -71,6 +72,10 @@ pub(super) async fn update(
         check_data_loss(cx, plan, &change).await?;
     }
     Ok(after)
+}
+
+fn is_judge(cx: &PlanContext<ProviderData>) -> bool {
+    cx.provider_data.safeguards.revisions == Judge::Provider
 }
 
 /// Refuses a change of a value that was fixed, also in the plan that releases it.
@@ -114,10 +119,17 @@ async fn plan_revision(
     let (name, path, deployed) = (branch.to_owned(), normal(path), deployed.cloned());
     let find = move || git::find(&directory, &name, &path, deployed.as_ref());
     let found = tokio::task::spawn_blocking(find).await;
-    let found = found.map_err(|error| Diagnostic::error(error.to_string()).bug())??;
+    let found = match found.map_err(|error| Diagnostic::error(error.to_string()).bug())? {
+        // The plugin also plans a working tree, which it pushes later or not at all.
+        Err(_) if !is_judge(cx) => {
+            plan.revision = Value::unknown();
+            return Ok(None);
+        }
+        found => found?,
+    };
     check_folder(&found.folder, plan)?;
     check_variables(&found.revision, plan)?;
-    if found.awaits_merge {
+    if found.awaits_merge && is_judge(cx) {
         cx.warn(Diagnostic::warning("The revision is not merged yet").detail(format!(
             "Flux only accepts commits of `{branch}`. Merge {} before you apply. After a squash \
              or a rebase, plan again.",
@@ -130,12 +142,14 @@ async fn plan_revision(
 
 /// Refuses a folder that would take turns with Terraform in setting a field.
 fn check_folder(folder: &Folder, plan: &FluxModel) -> Result<(), Diagnostics> {
-    if let Some(file) = &folder.sync_file {
+    if let Some(file) = &folder.sync_file
+        && plan.source_name.is_null()
+    {
         let error =
             Diagnostic::error("The folder sets its own revision").at(path!("follow_branch"));
         return Err(error
             .detail(format!(
-                "`{file}` tells Flux to follow a branch. Set `follow_branch = true`. Only if no \
+                "`{file}` tells Flux to follow a branch. Set `follow_branch = true` or `source_name`. Only if no \
                  cluster syncs the folder yet, you can remove that file instead."
             ))
             .into());

@@ -62,14 +62,18 @@ async fn drift(
     private: Option<&Private>,
     state: &FluxModel,
 ) -> Result<Vec<String>, Diagnostic> {
+    let sync = Target::of(state)?;
+    if install::is_awaited(cluster, &sync).await? {
+        return Ok(Vec::new());
+    }
     if cluster.config_map(ROLLOUT).await?.is_some() {
         return Ok(vec![UNFINISHED.to_owned()]);
     }
-    let sync = Target::of(state)?;
     let kinds = [DEPLOYMENT, GIT_SOURCE, KUSTOMIZATION];
     let live = cluster.list(&kinds, Some(FLUX_NAMESPACE)).await?;
     let mut drift = Vec::new();
-    if install::is_needed(&live, state.manifests_sha256.require("manifests_sha256")?) {
+    let sha256 = state.manifests_sha256.require("manifests_sha256")?;
+    if sync.given_source.is_none() && install::is_needed(&live, sha256) {
         drift.push("A controller of Flux is missing or was replaced.".to_owned());
     }
     let has_credentials = secrets::exists(cluster, &secrets::id(ROOT)).await?;

@@ -7,6 +7,9 @@
 //!
 //! Each commit gets a source of its own, so that one write changes the root's commit and its path.
 //! Otherwise, Flux could apply the old path of the new commit, which nobody has checked.
+//!
+//! With `source_name`, another tool owns the installation, the branch's source and the root. The
+//! resource then only has the one source that this root reads.
 
 use std::collections::BTreeMap;
 
@@ -37,6 +40,8 @@ pub(super) struct Target<'a> {
     pub(super) path: String,
     /// `None` follows the branch.
     pub(super) commit: Option<&'a str>,
+    /// The source that another tool's root Kustomization reads.
+    pub(super) given_source: Option<&'a str>,
     pub(super) values: BTreeMap<String, String>,
     substitutes: bool,
     has_state: bool,
@@ -79,6 +84,7 @@ impl<'a> Target<'a> {
             branch: model.branch.require("branch")?,
             path: normal(model.path.require("path")?),
             commit: model.revision.as_str(),
+            given_source: model.source_name.as_str(),
             values: string_map(&model.values).ok_or_else(|| unknown_at_apply("values"))?,
             substitutes: model.substitute.known() == Some(&true),
             has_state: (model.initial_values.known()).is_some_and(|values| !values.is_empty()),
@@ -92,7 +98,14 @@ impl<'a> Target<'a> {
     /// Returns the name of the source that the root Kustomization reads.
     fn source_name(&self) -> String {
         let pinned = |commit| format!("{PINNED_PREFIX}{commit:.12}");
-        self.commit.map_or_else(|| ROOT.to_owned(), pinned)
+        let own = || self.commit.map_or_else(|| ROOT.to_owned(), pinned);
+        self.given_source.map_or_else(own, str::to_owned)
+    }
+
+    /// Returns whether the root Kustomization reads the revision.
+    pub(super) fn is_read(&self, live: &Objects) -> bool {
+        let source = live.get(&root_id()).and_then(Object::source);
+        source == Some(Id::of_flux(GIT_SOURCE, &self.source_name()))
     }
 
     /// Returns whether an apply points this live source to another repository or branch.
@@ -127,20 +140,26 @@ impl<'a> Target<'a> {
     /// Returns the sources and the root Kustomization, in the order in which they are applied.
     /// Leaves out those that the repository or another tool manages.
     pub(super) fn objects(&self, live: &Objects, has_credentials: bool) -> Vec<(Id, Json)> {
-        let source = |name, interval: &str, reference: Json| {
-            let mut spec = json!({"url": self.url, "ref": reference, "interval": interval});
+        let source = |name: &str, commit: Option<&str>| {
+            let mut spec =
+                json!({"url": self.url, "ref": {"branch": self.branch}, "interval": "1m0s"});
+            // With both, Flux only accepts a commit of that branch, so a review cannot be skipped.
+            if let Some(commit) = commit {
+                spec["ref"]["commit"] = json!(commit);
+                spec["interval"] = json!("1h0m0s");
+            }
             if has_credentials {
                 spec["secretRef"] = json!({"name": ROOT});
             }
-            (GIT_SOURCE, name, spec)
+            let object = manifest(GIT_SOURCE, name, "spec", &spec);
+            (Id::of_flux(GIT_SOURCE, name), object)
         };
-        let mut objects = vec![source(ROOT, "1m0s", json!({"branch": self.branch}))];
-        // With both, Flux only accepts a commit of that branch, so a review cannot be skipped.
         let name = self.source_name();
-        if let Some(commit) = self.commit {
-            let reference = json!({"branch": self.branch, "commit": commit});
-            objects.push(source(&*name, "1h0m0s", reference));
+        if self.given_source.is_some() {
+            return vec![source(&name, self.commit)];
         }
+        let mut objects = vec![source(ROOT, None)];
+        objects.extend(self.commit.map(|commit| source(&name, Some(commit))));
         let mut root = json!({
             "path": format!("./{}", self.path),
             "sourceRef": {"kind": GIT_SOURCE.name, "name": name},
@@ -156,13 +175,9 @@ impl<'a> Target<'a> {
             );
             root["postBuild"] = json!({"substituteFrom": sources});
         }
-        objects.push((KUSTOMIZATION, ROOT, root));
-        let objects = objects.into_iter().map(|(kind, name, spec)| {
-            (Id::of_flux(kind, name), manifest(kind, name, "spec", &spec))
-        });
+        objects.push((root_id(), manifest(KUSTOMIZATION, ROOT, "spec", &root)));
+        objects.retain(|(id, _)| live.get(id).is_none_or(Object::is_ours));
         objects
-            .filter(|(id, _)| live.get(id).is_none_or(Object::is_ours))
-            .collect()
     }
 
     /// Refuses an apply that would fight with another manager, or wait for ever.
@@ -183,8 +198,9 @@ impl<'a> Target<'a> {
         let synced = (root.spec["path"].as_str()).map_or_default(normal);
         let (attribute, advice) = if synced != self.path {
             ("path", format!("Set `path = \"{synced}\"`."))
-        } else if self.commit.is_some() {
-            ("follow_branch", "Set `follow_branch = true`.".to_owned())
+        } else if self.commit.is_some() && self.given_source.is_none() {
+            let advice = "Set `follow_branch = true`, or let it read the source of `source_name`.";
+            ("follow_branch", advice.to_owned())
         } else {
             return Ok(());
         };

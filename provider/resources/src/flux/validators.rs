@@ -6,6 +6,7 @@ use clouds::ProviderType;
 use talos::download::Download;
 use tf_provider::{Set, Value};
 
+use super::object::ROOT;
 use crate::ids::{self, MemberId};
 
 pub(super) type SecretValues = BTreeMap<String, Value<BTreeMap<String, Value<String>>>>;
@@ -63,6 +64,16 @@ pub(super) fn keys(values: &BTreeMap<String, Value<String>>) -> Result<(), Strin
         )),
         None => Ok(()),
     }
+}
+
+pub(super) fn source_name(name: &str) -> Result<(), String> {
+    if name == ROOT || name.contains('/') || secret_name(name).is_err() {
+        return Err(format!(
+            "Use a name of lower-case letters, digits and `-`, such as `revision`. `{ROOT}` is the \
+             source that follows the branch."
+        ));
+    }
+    Ok(())
 }
 
 pub(super) fn secret_name(name: &str) -> Result<(), String> {

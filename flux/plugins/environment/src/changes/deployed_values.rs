@@ -13,8 +13,8 @@ use crate::validation::check_value;
 use crate::{migration, yaml_edit};
 
 const HEADER: &str = "\
-# The environment's file as this region runs it. Its cluster's folder is generated from these values.
-# Only `flux inferadb apply` changes them, except for the image tags.
+# The values from which this region's folder in flux/clusters is generated. `flux inferadb init` writes them.
+# While a change needs further steps, `flux inferadb apply` does.
 ";
 const BACKUPS_KEPT_SINCE: &str = "backups_kept_since";
 

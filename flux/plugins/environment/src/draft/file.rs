@@ -32,6 +32,8 @@ pub struct Draft {
     text: Option<String>,
     /// The regions whose deployed values do not count.
     undeployed: Vec<String>,
+    /// The files of the last commit, if they are known.
+    committed: Option<Tree>,
     /// The file as it was read. An editor takes no lock, and can save it while `init` asks.
     original: Option<Vec<u8>>,
 }
@@ -55,6 +57,7 @@ impl Draft {
             values,
             text: None,
             undeployed: Vec::new(),
+            committed: None,
         })
     }
 
@@ -83,6 +86,7 @@ impl Draft {
             values,
             text: Some(text),
             undeployed: Vec::new(),
+            committed: None,
             original,
         }))
     }
@@ -269,10 +273,17 @@ impl Draft {
             }
             error => error,
         })?;
+        if let Some(commit) = self
+            .committed
+            .as_ref()
+            .filter(|_| environment.has_pending_changes())
+        {
+            environment = environment.followed_from(commit).unwrap_or(environment);
+        }
         for region in &self.undeployed {
             environment.start_over(region);
         }
-        Ok(environment)
+        Ok(environment.followed())
     }
 
     /// Writes the file and all that follow from it. Returns the paths that it wrote or deleted. It
@@ -299,6 +310,11 @@ impl Draft {
     /// Declares that a region has no cluster, so that all its files follow the draft at once.
     pub fn start_over(&mut self, region: &str) {
         self.undeployed.push(region.to_owned());
+    }
+
+    /// Declares that no region has got more than the values in these committed files.
+    pub fn start_from(&mut self, committed: Tree) {
+        self.committed = Some(committed);
     }
 
     /// Declares that no region has a cluster.

@@ -9,12 +9,12 @@ use super::cluster_settings::identity_provider;
 use super::followers;
 use super::kustomization::{Kustomization, Patches, TEMPLATES};
 use super::layers::Layers;
-use super::role::Role;
+use super::role::RoleText;
 use super::secrets::SecretFiles;
 use crate::error::Result;
 use crate::names::{
-    ABSENT_IN, DATABASE_CLIENT_LABEL, DATABASE_LAYER, DNS_CHECKED, EXTERNAL_HOST, HTTP_ISSUER,
-    POSTGRES_CLUSTERS,
+    ABSENT_IN, CLUSTER_STATE, DATABASE_CLIENT_LABEL, DATABASE_LAYER, DNS_CHECKED, EXTERNAL_HOST,
+    HTTP_ISSUER, POSTGRES_CLUSTERS,
 };
 use crate::settings::{App, Home, listener_of, name_for};
 use crate::yaml_edit;
@@ -28,7 +28,7 @@ pub(super) fn text(
     layers: &Layers<'_>,
     name: &str,
     app: &App,
-    role: Option<Role>,
+    role: Option<RoleText>,
 ) -> Result<String> {
     let release = layers.release;
     let depends_on = |layer: &str| ("dependsOn", json!([{ "name": layer }]));
@@ -65,7 +65,8 @@ pub(super) fn text(
         own.spec.push(("targetNamespace", json!(name)));
     }
     if app.substitute {
-        let settings = json!([{ "kind": "ConfigMap", "name": "cluster-settings" }]);
+        let settings = ["cluster-settings", CLUSTER_STATE];
+        let settings = settings.map(|name| json!({ "kind": "ConfigMap", "name": name }));
         own.spec
             .push(("postBuild", json!({ "substituteFrom": settings })));
     }
@@ -75,6 +76,7 @@ pub(super) fn text(
         let waiver = json!({ "waive.inferadb.com/patch": "They are for every role and kind" });
         own.values.push((&["metadata", "annotations"], waiver));
         own.patches = database_patches(release, role)?;
+        role.mark(&mut own);
     }
     if let Some(follows) = &app.follows {
         followers::connect(name, follows, &mut platform, &mut own);
@@ -182,15 +184,17 @@ fn wait_for_record(host: &str) -> [(&'static [&'static str], Json); 2] {
         { "name": "configs" },
         { "name": "flux-system", "readyExpr": is_checked },
     ]);
+    // Terraform does not wait for a person to create the record.
+    let annotations = json!({ "inferadb.com/wait": "disabled", EXTERNAL_HOST: host });
     [
-        (&["metadata", "annotations"], json!({ EXTERNAL_HOST: host })),
+        (&["metadata", "annotations"], annotations),
         (&["spec", "dependsOn"], dependencies),
     ]
 }
 
 /// Returns the patches that remove an app from a standby, and that give its pods what InferaDB's
 /// get. They are inline, because the app's manifests and the release have different sources.
-fn database_patches(release: &Tree, role: Role) -> Result<Vec<Patches>> {
+fn database_patches(release: &Tree, role: RoleText) -> Result<Vec<Patches>> {
     let read = |file: &str| -> Result<Json> {
         Ok(yaml_edit::parse(file, &release.text(file)?)?.to_json())
     };

@@ -1,5 +1,5 @@
-//! The ConfigMap `cluster-settings`, whose keys are the variables of the GitOps tree. `role` adds
-//! the keys that a failover changes.
+//! The ConfigMap `cluster-settings`, whose keys are the variables of the GitOps tree. `state` has
+//! the further ones, which deploy at the merge.
 
 use std::collections::BTreeSet;
 
@@ -264,13 +264,10 @@ fn images(settings: &Settings) -> Values {
 }
 
 fn services(settings: &Settings) -> Values {
-    let (Some(tags), Some(replicas)) = (&settings.image_tags, &settings.replicas) else {
+    let Some(replicas) = &settings.replicas else {
         return Vec::new();
     };
     vec![
-        ("ENGINE_TAG", json!(tags.engine)),
-        ("CONTROL_TAG", json!(tags.control)),
-        ("DASHBOARD_TAG", json!(tags.dashboard)),
         ("ENGINE_REPLICAS_MIN", json!(replicas.engine.min)),
         ("ENGINE_REPLICAS_MAX", json!(replicas.engine.max)),
         ("CONTROL_REPLICAS_MIN", json!(replicas.control.min)),

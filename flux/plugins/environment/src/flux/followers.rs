@@ -11,7 +11,6 @@ use super::kustomization::{Kustomization, Patches};
 use crate::environment::Environment;
 use crate::settings::{App, Follows, Region};
 
-const LABEL: &str = "inferadb.com/follower";
 const PROMOTE: &str = include_str!("promote.sh.tmpl");
 
 /// Returns the start of the app's two variables. No app's name has an underscore.
@@ -52,32 +51,15 @@ pub(super) fn connect(
         "newTag": format!("${{{variable}_TAG:=none}}"),
     }]);
     own.spec.push(("images", images));
-    own.values
-        .push((&["metadata", "labels", LABEL], json!("true")));
+    own.has_variables = true;
 }
 
-/// Returns the patch of the FluxInstance that lets the root Kustomization substitute.
-pub(super) fn root_patch(environment: &Environment, region: &Region) -> Option<Json> {
+/// Returns the entries of the root's `substituteFrom` that have the tags.
+pub(super) fn sources(environment: &Environment, region: &Region) -> Vec<Json> {
     let apps = environment.settings().apps_in(region);
     let source = |(name, _)| json!({ "kind": "ConfigMap", "name": format!("version-{name}"), "optional": true });
     let followers = apps.filter(|(_, app): &(_, &App)| app.follows.is_some());
-    let sources: Vec<Json> = followers.map(source).collect();
-    if sources.is_empty() {
-        return None;
-    }
-    let annotations = json!({ "kustomize.toolkit.fluxcd.io/substitute": "disabled" });
-    let metadata = json!({ "name": "any", "annotations": annotations });
-    let others = json!({
-        "target": { "labelSelector": format!("!{LABEL}") },
-        "patch": yaml::emit(&json!({ "apiVersion": "v1", "kind": "Any", "metadata": metadata })),
-    });
-    let post_build = json!({ "substituteStrategy": "Always", "substituteFrom": sources });
-    let patch = json!([
-        { "op": "add", "path": "/spec/postBuild", "value": post_build },
-        { "op": "add", "path": "/spec/patches", "value": [others] },
-    ]);
-    let target = json!({ "kind": "Kustomization", "name": "flux-system" });
-    Some(json!({ "target": target, "patch": yaml::emit(&patch) }))
+    followers.map(source).collect()
 }
 
 /// Returns the path and the text of the script that promotes a version, if an app follows an image.

@@ -9,6 +9,8 @@ use crate::error::Result;
 use crate::yaml_edit;
 
 pub(super) const TEMPLATES: &str = "flux/templates";
+/// The label of the only objects in which the root Kustomization substitutes variables.
+pub(super) const HAS_VARIABLES: &str = "inferadb.com/has-variables";
 
 #[derive(Default)]
 pub(super) struct Kustomization {
@@ -24,6 +26,8 @@ pub(super) struct Kustomization {
     /// Values for other places, each with its path of keys.
     pub(super) values: Vec<(&'static [&'static str], Json)>,
     pub(super) patches: Vec<Patches>,
+    /// Whether the root substitutes in it.
+    pub(super) has_variables: bool,
 }
 
 /// Items of `spec.patches`, below a comment that says where they come from.
@@ -61,6 +65,10 @@ impl Kustomization {
         let mut text: String = template.lines().map(complete).collect();
         for (path, value) in &self.values {
             text = yaml_edit::set(&file, &text, path, value)?;
+        }
+        if self.has_variables {
+            let label = ["metadata", "labels", HAS_VARIABLES];
+            text = yaml_edit::set(&file, &text, &label, &json!("true"))?;
         }
         let patches = self.patches.iter().filter(|it| !it.items.is_empty());
         let patches: String = patches

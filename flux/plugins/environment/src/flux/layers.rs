@@ -5,7 +5,7 @@ use serde_json::{Value as Json, json};
 
 use super::kustomization::{Kustomization, Patches};
 use super::parts::Parts;
-use super::role::Role;
+use super::role::RoleText;
 use super::{mirrors, patches, sources};
 use crate::environment::Environment;
 use crate::error::Result;
@@ -51,8 +51,8 @@ impl Layers<'_> {
         ]
     }
 
-    /// Returns the layers of the database and of InferaDB's services, as they are in a role.
-    pub(super) fn with_role(&self, role: Role) -> Vec<Kustomization> {
+    /// Returns the layers of the database and of InferaDB's services. They depend on the role.
+    pub(super) fn with_role(&self, role: RoleText) -> Vec<Kustomization> {
         let settings = self.environment.settings();
         let mut layers = Vec::new();
         if settings.has_database() {
@@ -106,6 +106,13 @@ impl Layers<'_> {
         layer.patches.extend(generated);
         let of_user = patches::of_user(self.environment, &layer.name)?;
         layer.patches.extend(of_user);
+        // The variables of a patch are for the layer itself, and must survive the root.
+        if layer.has_variables {
+            let items = layer.patches.iter_mut().flat_map(|it| &mut it.items);
+            for item in items {
+                *item = escape(item);
+            }
+        }
         layer.text(self.release)
     }
 
@@ -137,6 +144,18 @@ impl Layers<'_> {
 
     fn cloud_folder(&self, name: &str) -> String {
         format!("flux/clouds/{}/{name}", self.region.cloud)
+    }
+}
+
+/// Returns the value that becomes this one when Flux substitutes variables.
+fn escape(value: &Json) -> Json {
+    match value {
+        Json::String(text) => json!(text.replace('$', "$$")),
+        Json::Array(items) => items.iter().map(escape).collect(),
+        Json::Object(entries) => (entries.iter())
+            .map(|(key, value)| (key.clone(), escape(value)))
+            .collect(),
+        _ => value.clone(),
     }
 }
 

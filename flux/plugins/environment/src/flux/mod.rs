@@ -3,7 +3,8 @@
 //! `cluster_settings` has the values, `sources` says what Flux reads, and `layers` what it applies.
 //! `parts` chooses the optional parts of each layer, and `apps` adds the layers of the user's apps.
 //! `kustomization` writes each from a template of the region's release, so the folder always fits
-//! that release. `role` selects the layers of the active region or of a standby.
+//! that release. `state` has what deploys at the merge: the `role` and the image tags. The root
+//! Kustomization substitutes the role into the layers that depend on it.
 
 mod apps;
 mod cluster_settings;
@@ -17,6 +18,7 @@ mod public_names;
 mod role;
 mod secrets;
 mod sources;
+mod state;
 
 use std::collections::BTreeMap;
 
@@ -32,9 +34,11 @@ use kustomization::file_list;
 use layers::Layers;
 use parts::Parts;
 pub use role::Role;
-pub(crate) use role::{role_files, role_values};
+use role::RoleText;
+pub(crate) use role::role_values;
 pub use secrets::SecretFiles;
 pub(crate) use secrets::secrets_placeholders;
+pub(crate) use state::role_file;
 
 /// Texts by their paths in a folder.
 type Files = BTreeMap<String, String>;
@@ -58,22 +62,10 @@ pub(crate) fn files(environment: &Environment, region: &Region) -> Result<Files>
         parts: Parts::new(environment, region),
     };
     let mut files = without_role(&layers, &cluster)?;
-    if !cluster.has_both_roles() {
-        files.extend(with_role(&layers, Role::Active)?);
-    }
-    let root = file_list(files.keys()) + "components:\n- role\n";
+    files.extend(with_role(&layers, RoleText::of(&cluster))?);
+    let root = file_list(files.keys());
     files.insert("kustomization.yaml".to_owned(), root);
-    if cluster.has_both_roles() {
-        for role in [Role::Active, Role::Standby] {
-            let mut own = with_role(&layers, role)?;
-            own.insert("kustomization.yaml".to_owned(), file_list(own.keys()));
-            files.extend(in_folder(&format!("role/{role}"), own));
-        }
-    }
-    let deployed = &environment.deployed;
-    for (name, text) in role_files(&cluster, &deployed.roles, deployed.active_dns) {
-        files.insert(name.to_owned(), text);
-    }
+    files.extend(state::files(environment, &cluster));
     files.insert(ClusterFile::NAME.to_owned(), cluster.text());
     Ok(in_folder(&environment.cluster_folder(region), files))
 }
@@ -82,10 +74,12 @@ pub(crate) fn files(environment: &Environment, region: &Region) -> Result<Files>
 fn without_role(layers: &Layers<'_>, cluster: &ClusterFile) -> Result<Files> {
     let (environment, region) = (layers.environment, layers.region);
     let settings = settings_text(environment, region);
-    let instance = sources::instance(environment, region, layers.release)?;
+    let instance = sources::instance(environment, region, layers.release, cluster)?;
+    let state = state::layer(layers).text(layers.release)?;
     let mut files = Files::from([
         (CLUSTER_SETTINGS.to_owned(), settings),
         ("flux-system/flux-instance.yaml".to_owned(), instance),
+        ("state.yaml".to_owned(), state),
     ]);
     if let Some(release) = environment.release(region).pinned() {
         files.insert("release.yaml".to_owned(), sources::release(release));
@@ -109,9 +103,10 @@ fn without_role(layers: &Layers<'_>, cluster: &ClusterFile) -> Result<Files> {
 }
 
 /// Returns the manifests of the database and of its clients.
-fn with_role(layers: &Layers<'_>, role: Role) -> Result<Files> {
+fn with_role(layers: &Layers<'_>, role: RoleText) -> Result<Files> {
     let mut files = Files::new();
-    for layer in layers.with_role(role) {
+    for mut layer in layers.with_role(role) {
+        role.mark(&mut layer);
         files.insert(format!("{}.yaml", layer.name), layers.text(layer)?);
     }
     for (name, app) in layers.environment.settings().database_apps() {

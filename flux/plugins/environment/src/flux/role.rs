@@ -1,7 +1,4 @@
-//! The folder `role` of a cluster, which selects all that depends on the role.
-//!
-//! `init` and `failover` both write it with [`role_files`]. The layers that it selects are
-//! generated in advance for both roles, so a failover needs no template of the release.
+//! The role of a cluster's database, and how the manifests name it.
 
 use std::fmt;
 use std::net::Ipv4Addr;
@@ -9,11 +6,10 @@ use std::str::FromStr;
 
 use inferadb_terminal::error::Error;
 use serde::Serialize;
-use serde_json::json;
 
+use super::kustomization::Kustomization;
 use crate::cluster_file::ClusterFile;
 use crate::deployed::Roles;
-use crate::names::ROLE_SETTINGS;
 
 /// What a cluster's database is for. There is no default: a typo must not make a region active.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -46,7 +42,7 @@ impl FromStr for Role {
             _ => Err(Error::new(format!(
                 "`DATABASE_ROLE` is `{text}`, not `active` or `standby`"
             ))
-            .next("Restore its last valid value in the ConfigMap `cluster-settings`.")),
+            .next("Restore its last valid value in the ConfigMap `cluster-state`.")),
         }
     }
 }
@@ -60,47 +56,41 @@ impl fmt::Display for Role {
     }
 }
 
-/// Returns the files that follow from the roles, by their paths in the cluster's folder.
-/// `active_dns` is the address of the active region's DNS Service.
-pub(crate) fn role_files(
-    cluster: &ClusterFile,
-    roles: &Roles,
-    active_dns: Ipv4Addr,
-) -> [(&'static str, String); 2] {
-    let role = Role::of(&cluster.region, &roles.active_region);
-    let layers = if cluster.has_both_roles() {
-        format!("resources:\n- {role}\n")
-    } else {
-        String::new()
-    };
-    let component = format!(
-        "# The role, from environments/{}.roles.yaml.
-apiVersion: kustomize.config.k8s.io/v1alpha1
-kind: Component
-{layers}patches:
-- path: settings.yaml
-",
-        cluster.environment
-    );
-    let lines = role_values(cluster, roles, active_dns)
-        .map(|(key, value)| format!("  {key}: {}\n", json!(value)));
-    let settings = format!(
-        "apiVersion: v1
-kind: ConfigMap
-metadata:
-  name: cluster-settings
-  namespace: flux-system
-data:
-{}",
-        lines.concat()
-    );
-    [
-        ("role/kustomization.yaml", component),
-        (ROLE_SETTINGS, settings),
-    ]
+/// What stands for the role in a cluster's Kustomizations.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum RoleText {
+    /// The cluster never becomes a standby.
+    Active,
+    /// The root Kustomization substitutes the role.
+    Variable,
 }
 
-/// Returns the keys of the ConfigMap `cluster-settings` that follow from the roles.
+impl RoleText {
+    pub(super) const fn of(cluster: &ClusterFile) -> Self {
+        if cluster.has_both_roles() {
+            Self::Variable
+        } else {
+            Self::Active
+        }
+    }
+
+    /// Lets the root substitute in a Kustomization that has this text.
+    pub(super) const fn mark(self, kustomization: &mut Kustomization) {
+        kustomization.has_variables |= matches!(self, Self::Variable);
+    }
+}
+
+impl fmt::Display for RoleText {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Active => Role::Active.fmt(f),
+            Self::Variable => f.write_str("${DATABASE_ROLE}"),
+        }
+    }
+}
+
+/// Returns the keys of the ConfigMap `cluster-state` that follow from the roles. `active_dns` is the
+/// address of the active region's DNS Service.
 pub(crate) fn role_values(
     cluster: &ClusterFile,
     roles: &Roles,

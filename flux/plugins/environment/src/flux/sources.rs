@@ -1,4 +1,5 @@
-//! The two sources of a cluster: the user's repository, and the release.
+//! The sources of a cluster: the branch of the user's repository, the revision of it that Terraform
+//! has deployed, and the release.
 
 use std::net::Ipv4Addr;
 
@@ -6,11 +7,14 @@ use clouds::ProviderType;
 use inferadb_fleet::release;
 use inferadb_fleet::repository::tree::Tree;
 use inferadb_go_compat::yaml;
-use serde_json::json;
+use serde_json::{Value as Json, json};
 
 use super::followers;
+use super::kustomization::HAS_VARIABLES;
+use crate::cluster_file::ClusterFile;
 use crate::environment::Environment;
 use crate::error::Result;
+use crate::names::CLUSTER_STATE;
 use crate::settings::{PinnedRelease, Region};
 use crate::yaml_edit;
 
@@ -84,6 +88,7 @@ pub(super) fn instance(
     environment: &Environment,
     region: &Region,
     release: &Tree,
+    cluster: &ClusterFile,
 ) -> Result<String> {
     let settings = environment.settings();
     let mut text = release.text(INSTANCE_TEMPLATE)?;
@@ -98,10 +103,31 @@ pub(super) fn instance(
     if let Some(certificates) = &settings.ca_certificates {
         text += &WITH_PRIVATE_CA.replace("CERTIFICATES", &json!(certificates).to_string());
     }
-    if let Some(patch) = followers::root_patch(environment, region) {
-        let item = yaml::emit(&json!([patch]));
-        text += "      # Only the Kustomizations of apps with `follows` get variables.\n";
-        text.extend(item.lines().flat_map(|line| ["      ", line, "\n"]));
+    let to_root = |comment: &str, patch: Json| {
+        let target = json!({ "kind": "Kustomization", "name": "flux-system" });
+        let item = yaml::emit(&json!([{ "target": target, "patch": yaml::emit(&patch) }]));
+        let lines = item.lines().flat_map(|line| ["      ", line, "\n"]);
+        format!("      # {comment}\n{}", lines.collect::<String>())
+    };
+    if environment.has_revision(region) {
+        let operation =
+            json!({ "op": "add", "path": "/spec/sourceRef/name", "value": release::REVISION });
+        let comment = "This folder deploys with `terraform apply`, which moves that source.";
+        text += &to_root(comment, json!([operation]));
+    }
+    let state = json!({ "kind": "ConfigMap", "name": CLUSTER_STATE });
+    let mut variables = Vec::from_iter(cluster.has_both_roles().then_some(state));
+    variables.extend(followers::sources(environment, region));
+    if !variables.is_empty() {
+        let comment = "Only the Kustomizations with a role or with `follows` get variables.";
+        text += &to_root(comment, substitution(&variables));
+    }
+    if cluster.has_both_roles() {
+        let reason = format!("`bootstrap` creates the first {CLUSTER_STATE}");
+        let metadata =
+            json!({ "name": "any", "annotations": { "waive.inferadb.com/order": reason } });
+        let waiver = json!({ "apiVersion": "v1", "kind": "Any", "metadata": metadata });
+        text += &to_root("The root needs a ConfigMap of its child.", waiver);
     }
     let path = environment.cluster_folder(region);
     let sync = if let Some(address) = registry_address(region) {
@@ -122,6 +148,21 @@ pub(super) fn instance(
         })
     };
     Ok(text + &yaml_edit::entry("sync", &sync, 2))
+}
+
+/// Returns the operations that let the root substitute, but only where a label asks for that.
+fn substitution(sources: &[Json]) -> Json {
+    let annotations = json!({ "kustomize.toolkit.fluxcd.io/substitute": "disabled" });
+    let metadata = json!({ "name": "any", "annotations": annotations });
+    let others = json!({
+        "target": { "labelSelector": format!("!{HAS_VARIABLES}") },
+        "patch": yaml::emit(&json!({ "apiVersion": "v1", "kind": "Any", "metadata": metadata })),
+    });
+    let post_build = json!({ "substituteStrategy": "Always", "substituteFrom": sources });
+    json!([
+        { "op": "add", "path": "/spec/postBuild", "value": post_build },
+        { "op": "add", "path": "/spec/patches", "value": [others] },
+    ])
 }
 
 /// Returns the kind of the source with the user's repository.

@@ -7,7 +7,7 @@ use inferadb_fleet::repository::tree::Tree;
 use serde_json::{Value as Json, json};
 
 use crate::generated_file::{GeneratedFile, source_of};
-use crate::names::{CLUSTER_SETTINGS, ROLE_SETTINGS};
+use crate::names::CLUSTER_SETTINGS;
 
 /// Returns whether the text of `cluster-settings.yaml` has this format. A missing `cluster.yaml`
 /// would be no safe sign, because a person can have deleted that file.
@@ -47,18 +47,15 @@ pub(super) fn is_release(release: &Tree) -> bool {
     release.has_folder("flux/components/cluster")
 }
 
-/// Returns the file in a cluster's folder that has the role's values for the ConfigMap
-/// `cluster-settings`.
-pub fn role_settings_file(folder: &Path) -> PathBuf {
+/// Returns the file with the role, if a cluster's folder has this format.
+pub(super) fn role_settings_file(folder: &Path) -> Option<PathBuf> {
     let settings = folder.join(CLUSTER_SETTINGS);
-    match std::fs::read_to_string(&settings) {
-        Ok(text) if is_settings(&text) => settings,
-        _ => folder.join(ROLE_SETTINGS),
-    }
+    let text = std::fs::read_to_string(&settings).ok()?;
+    is_settings(&text).then_some(settings)
 }
 
 /// Returns the settings of a cluster with the values of another role, if its folder has this format.
-pub(crate) fn with_role(
+pub(super) fn with_role(
     tree: &Tree,
     folder: &str,
     values: &[(&str, String)],

@@ -3,7 +3,7 @@
 //! The environment's file, the deployed values, the roles and `cluster.yaml` have the key `format`.
 //! A file without that key has format 1 or 2. Format 2 only lacks the key, so it is read as it is.
 //! `format_1` has the sign of that format and its migration, `format_3` has the risks that needed no
-//! acceptance until then, and `steps` has what only the user can migrate. A key that a format has
+//! acceptance until then, `format_4` has the folders that followed the branch, and `steps` has what only the user can migrate. A key that a format has
 //! introduced names that format as `x-format` in its schema.
 //!
 //! `upgrade` writes the environment's file in the current format. A region's deployed values and
@@ -13,17 +13,24 @@
 
 mod format_1;
 mod format_3;
+mod format_4;
 mod steps;
+
+use std::path::{Path, PathBuf};
 
 use inferadb_fleet::repository::tree::Tree;
 use serde_json::{Value as Json, json};
 
+use crate::cluster_file::ClusterFile;
 use crate::error::{EnvironmentError, Result};
+use crate::generated_file::GeneratedFile;
+use crate::names::ROLE_SETTINGS;
 use crate::settings::{FORMAT, schema};
 use crate::yaml_edit;
 
-pub use format_1::role_settings_file;
-pub(crate) use format_1::{has_mixed_folders, with_role};
+pub(crate) use format_1::has_mixed_folders;
+use format_4::FIRST_WITH_REVISION;
+pub use format_4::ROLE_COMPONENT;
 pub(crate) use steps::steps;
 
 const KEY: &str = "format";
@@ -32,6 +39,24 @@ const FIRST_WITH_KEY: u32 = 3;
 const WITHOUT_KEY: u32 = 2;
 /// The file in which a release names the format that its plugin writes.
 const RELEASE_FILE: &str = "flux/templates/format";
+
+/// Returns the file in a cluster's folder that has the role's values.
+pub fn role_settings_file(folder: &Path) -> PathBuf {
+    let component = Some(folder.join(ROLE_COMPONENT)).filter(|file| file.exists());
+    let earlier = format_1::role_settings_file(folder).or(component);
+    earlier.unwrap_or_else(|| folder.join(ROLE_SETTINGS))
+}
+
+/// Returns the files that give a cluster another role, if its folder has an earlier format.
+pub(crate) fn with_role(
+    tree: &Tree,
+    folder: &str,
+    cluster: &ClusterFile,
+    values: &[(&str, String)],
+) -> Option<Vec<GeneratedFile>> {
+    let first = format_1::with_role(tree, folder, values).map(|file| vec![file]);
+    first.or_else(|| format_4::with_role(tree, folder, cluster, values))
+}
 
 /// Returns the format of values that have been through [`identify`].
 pub(crate) fn of_values(values: &Json) -> u32 {
@@ -159,20 +184,30 @@ pub(crate) fn for_releases(
     let mut values = crate::read_values(file, text)?;
     identify(tree, environment, None, &mut values);
     let oldest = releases.iter().copied().fold(FORMAT, u32::min);
+    let has_revision = |format: &u32| *format >= FIRST_WITH_REVISION;
+    let together = |format: u32| {
+        format!(
+            "the regions of {environment} can only leave format {format} together. Run `upgrade` \
+             without a region. To try the release in one region first, then run `flux inferadb \
+             apply {environment} REGION`."
+        )
+    };
+    let no_way_back = |format: u32| {
+        format!(
+            "that release only reads format {format}, which {environment} has left. If you have \
+             applied the upgrade in no region, revert its commit. Otherwise, choose a later release."
+        )
+    };
     let refusal = match (of_values(&values), oldest) {
         (1, 1) if releases.iter().all(|format| *format == 1) => return Ok((text.to_owned(), 1)),
-        (1, 1) => format!(
-            "the regions of {environment} can only leave format 1 together. Run `upgrade` without \
-             a region. To try the release in one region first, then run `flux inferadb apply \
-             {environment} REGION`."
-        ),
+        (1, 1) => together(1),
         (1, WITHOUT_KEY) => format!(
             "that release cannot upgrade {environment} from format 1. Choose a later release."
         ),
-        (_, 1) => format!(
-            "that release only reads format 1, which {environment} has left. If you have applied \
-             the upgrade in no region, revert its commit. Otherwise, choose a later release."
-        ),
+        (_, 1) => no_way_back(1),
+        // An earlier plugin would write a folder or a role that such a cluster never reads.
+        (current, _) if has_revision(&current) && !has_revision(&oldest) => no_way_back(oldest),
+        _ if !has_revision(&oldest) && releases.iter().any(has_revision) => together(oldest),
         (current, _) => {
             let mut text = migrate_text(tree, environment, file, text)?;
             let migrated = yaml_edit::parse(file, &text)?.to_json();

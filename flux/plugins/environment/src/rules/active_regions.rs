@@ -7,17 +7,26 @@ use inferadb_fleet::checks::{Checker, Subject, Violation};
 use inferadb_go_compat::field_path::parse_path;
 use serde_json::json;
 
+use crate::names::CLUSTER_STATE;
+
 pub(super) fn find_conflicts<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
     let mut violations = Vec::new();
     let mut active: BTreeMap<&str, Vec<Subject<'c>>> = BTreeMap::new();
-    for subject in checker.subjects() {
-        let object = subject.object;
-        let data = &object.0["data"];
-        if object.is("", "ConfigMap")
-            && (object.namespace(), object.name()) == ("flux-system", "cluster-settings")
-            && let Some(environment) = data["ENVIRONMENT"].as_str()
-            && let Some(role) = data["DATABASE_ROLE"].as_str()
-        {
+    let values = |key: &'static str| {
+        checker.subjects().filter_map(move |subject| {
+            let object = subject.object;
+            let is_settings = object.is("", "ConfigMap")
+                && object.namespace() == "flux-system"
+                && ["cluster-settings", CLUSTER_STATE].contains(&object.name());
+            let value = object.0["data"][key].as_str().filter(|_| is_settings)?;
+            Some((subject, value))
+        })
+    };
+    let environments: BTreeMap<&str, &str> = values("ENVIRONMENT")
+        .map(|(subject, name)| (subject.cluster.name.as_str(), name))
+        .collect();
+    for (subject, role) in values("DATABASE_ROLE") {
+        if let Some(&environment) = environments.get(subject.cluster.name.as_str()) {
             violations.extend(find_other_role(checker, subject, environment, role));
             if role == "active" {
                 active.entry(environment).or_default().push(subject);

@@ -11,7 +11,7 @@ use inferadb_fleet::checks::Rule;
 
 /// The settings whose change `diff` warns about.
 pub static GUARDED_SETTINGS: &[GuardedSetting] = &[GuardedSetting {
-    config_map: "cluster-settings",
+    config_maps: &["cluster-state", "cluster-settings"],
     key: "DATABASE_ROLE",
     warning: "A commit moves no data, so this can stop the only region that has the newest. Merge \
               it only if `flux inferadb failover` wrote it. To undo a failover, do not revert it: \
@@ -23,7 +23,7 @@ pub static RULES: &[Rule] = &[
     Rule {
         id: "active-region",
         requirement: "At most one cluster of an environment has `DATABASE_ROLE: active` in its \
-             `cluster-settings`, and each cluster has the layers of its role",
+             `cluster-state`, and each cluster has the layers of its role",
         is_strict: false,
         check: active_regions::find_conflicts,
     },

@@ -6,6 +6,7 @@
 mod account;
 mod backend;
 mod configs;
+mod flux;
 mod preparation;
 mod providers;
 mod region;
@@ -17,9 +18,9 @@ use std::collections::BTreeMap;
 
 pub use self::backend::{account_backend, account_state_copies, region_backend};
 pub use self::configs::{ResourceConfig, resource_configs};
+pub use self::flux::{FLUX_ADDRESS, FLUX_FILE, flux_override};
 pub use self::preparation::{PREPARES, UNPREPARED_FILE};
 pub use self::sources::{EXTENSIONS, configuration, source_folders};
-use crate::changes::{Stage, Step};
 use crate::environment::Environment;
 use crate::hcl::Body;
 
@@ -46,12 +47,14 @@ pub fn files(environment: &Environment) -> BTreeMap<String, String> {
     if let Some((folder, root)) = environment.account_folder().zip(account::root(environment)) {
         roots.push((folder, root, account_backend(environment)));
     }
-    let steps = environment.steps(None);
     for region in environment.regions() {
         let folder = environment.region_folder(region);
-        if steps.contains(&Step::Change(region.name.clone(), Stage::Prepare)) {
+        if environment.is_pending(&region.name) {
             let guard = preparation::guard(environment.name());
             files.insert(format!("{folder}/{UNPREPARED_FILE}"), guard.into_text());
+        }
+        if let Some(resource) = flux::resource(environment, region) {
+            files.insert(format!("{folder}/{FLUX_FILE}"), resource.into_text());
         }
         roots.push((
             folder,

@@ -1,25 +1,25 @@
-//! Keeps plain Terraform from a change that Flux must get first.
+//! Keeps plain Terraform from a change that has further steps.
 //!
-//! A root follows the environment's file at once, while Flux only gets a change from `apply`. For
-//! a new `dns_record`, plain Terraform would move the record to a name that no gateway serves. It
-//! would also delete the bucket of a component that still runs. So the root has a file that fails
-//! the plan, until the first commit of `apply` has prepared the cluster and deleted that file.
+//! A root follows the environment's file at once, while the cluster's folder waits for the steps of
+//! `apply`. For a new `dns_record`, plain Terraform would move the record to a name that no gateway
+//! serves. For a new secret, it would succeed and deploy nothing. So the root has a file that fails
+//! the plan, until the last commit of `apply` for the region has deleted that file.
 
 use serde_json::json;
 
 use crate::hcl::Body;
 
-/// The file in a root whose region is not prepared.
+/// The file in a root whose region has a pending change.
 pub const UNPREPARED_FILE: &str = "unprepared.tf";
 
-/// The variable with which the plugin plans such a root, before it prepares the region.
+/// The variable with which the plugin plans such a root.
 pub const PREPARES: &str = "plugin_prepares_flux";
 
 /// Returns the content of [`UNPREPARED_FILE`].
 pub(super) fn guard(environment: &str) -> Body {
     let message = format!(
-        "A new host name, or the removal of a bucket, must reach Flux before Terraform runs. \
-         Run `flux inferadb apply {environment}`, which does both in this order, or revert the change."
+        "This change has steps outside of Terraform, such as storing a secret or serving a new name \
+         first. Run `flux inferadb apply {environment}`, which takes them in order, or revert the change."
     );
     let validation = Body::new()
         .expression("condition", &format!("var.{PREPARES}"))

@@ -12,8 +12,9 @@ use super::{Input, source_id, source_of};
 use crate::builder::flux_version::FluxVersion;
 use crate::builder::post_build;
 use crate::clusters::{Definition, FluxInstance, SyncManifest, UnbuiltCluster};
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::kubernetes::object::{Object, ObjectId};
+use crate::release::REVISION;
 use crate::render::kustomization::{Document, Rendered};
 use crate::render::sources::{Artifact, Artifacts, Sources};
 use crate::render::variables::{self, ConfigStore};
@@ -28,8 +29,8 @@ pub(super) struct SettledRoot {
     pub(super) kustomization: Object,
     /// Its source, if the repository defines it.
     pub(super) source: Option<Object>,
-    /// The ConfigMaps and Secrets in its `substituteFrom` that it applies itself. It needs them
-    /// first, so they were created by hand.
+    /// The ConfigMaps and Secrets in its `substituteFrom` that it applies itself, or through a
+    /// Kustomization of the same name. It needs them first, so they were created by hand.
     pub(super) config: Vec<OwnConfig>,
     pub(super) flux: FluxVersion,
 }
@@ -119,6 +120,12 @@ impl SettledRoot {
                 }
             }
         }
+        // Terraform keeps that source at a commit of the same repository.
+        let own = settled.source.as_ref().map(|source| json!(source.name()));
+        let name = settled.kustomization.0.pointer_mut("/spec/sourceRef/name");
+        if let Some((name, own)) = name.filter(|name| **name == REVISION).zip(own) {
+            *name = own;
+        }
         Ok(settled)
     }
 
@@ -140,13 +147,28 @@ impl SettledRoot {
         }
         let artifact =
             sources.artifact(&source_name, input.tree, input.source_overrides, artifacts)?;
-        let spec = &self.kustomization.0["spec"];
-        let key = spec.to_string();
-        let rendered = artifact.rendered(&key).map_or_else(
-            || input.renderer.render(&artifact.tree, &source_name, spec),
-            Ok,
-        )?;
-        artifact.add_rendered(key, &rendered);
+        let render = |kustomization: &Object| {
+            let spec = &kustomization.0["spec"];
+            let key = spec.to_string();
+            let rendered = artifact.rendered(&key).map_or_else(
+                || input.renderer.render(&artifact.tree, &source_name, spec),
+                Ok,
+            )?;
+            artifact.add_rendered(key, &rendered);
+            Ok::<_, Error>(rendered)
+        };
+        let rendered = render(&self.kustomization)?;
+        let mut of_children = Vec::new();
+        for Document { object, .. } in rendered.documents.iter() {
+            // Its own build reports why it fails.
+            if self.may_get_config_from(object)
+                && let Ok(child) = render(object)
+            {
+                let objects = child.documents.iter().map(|document| &document.object);
+                let config = objects.filter(|object| self.refers_to(object));
+                of_children.extend(config.map(|object| (object.clone(), None)));
+            }
+        }
         let flux = if self.flux.is_known() {
             self.flux
         } else {
@@ -154,12 +176,13 @@ impl SettledRoot {
         };
         let post_build::Output {
             objects, decoys, ..
-        } = self.apply(&rendered, flux, input)?;
+        } = self.apply(&rendered, &of_children, flux, input)?;
         let own = objects
             .iter()
             .zip(decoys)
             .filter(|(object, _)| self.refers_to(object));
-        let config = own.map(|(object, decoy)| (object.clone(), decoy)).collect();
+        let own = own.map(|(object, decoy)| (object.clone(), decoy));
+        let config = own.chain(of_children).collect();
         let instance = objects.iter().find_map(FluxInstance::from_object);
         let find = |id: &ObjectId| objects.iter().find(|object| object.id() == *id);
         let (kustomization, source, flux) = match (&cluster.definition, instance) {
@@ -192,6 +215,7 @@ impl SettledRoot {
     fn apply(
         &self,
         rendered: &Rendered,
+        of_children: &[OwnConfig],
         flux: FluxVersion,
         input: &Input<'_>,
     ) -> Result<post_build::Output> {
@@ -218,9 +242,7 @@ impl SettledRoot {
         };
         let mut config = ConfigStore::default();
         let external = input.external.objects.iter().map(|object| (object, None));
-        let own = self
-            .config
-            .iter()
+        let own = (of_children.iter().chain(&self.config))
             .map(|(object, decoy)| (object, decoy.as_ref()));
         // The first round has no substituted version of these objects, so it uses the rendered one.
         let rendered = relevant
@@ -233,6 +255,16 @@ impl SettledRoot {
         }
         let variables = || variables::collect(spec, namespace, &config, input.external);
         post_build::process(&relevant, spec, flux.unset_variables(), variables)
+    }
+
+    /// Whether an object is a Kustomization that has the name of an entry of `substituteFrom`, and
+    /// that can be built before the root's variables are known.
+    fn may_get_config_from(&self, object: &Object) -> bool {
+        let mut references = variables::references(&self.kustomization.0["spec"]);
+        object.is_flux_kustomization()
+            && references.any(|reference| reference.name == object.name())
+            && object.0["spec"]["postBuild"].is_null()
+            && source_of(object) == source_of(&self.kustomization)
     }
 
     /// Whether `substituteFrom` contains an object.

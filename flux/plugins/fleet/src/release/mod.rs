@@ -24,6 +24,9 @@ use crate::runtime::cache::{Cache, write_atomically};
 use trusted::UsersGit;
 pub use trusted::{built_from, description_file, installed_folders, set_built_from};
 
+/// The GitRepository that Terraform keeps at the commit from which a cluster syncs its folder.
+pub const REVISION: &str = "revision";
+
 /// Marks a Flux source as a release.
 pub const ANNOTATION: &str = "inferadb.com/release";
 

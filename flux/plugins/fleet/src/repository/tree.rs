@@ -1,7 +1,7 @@
 //! The files of a source, as they are in its artifact. They come from a checkout, a commit, or
 //! memory.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
@@ -133,6 +133,15 @@ impl Tree {
             tree.insert(File::Memory(path.into(), text.as_bytes().into()));
         }
         tree
+    }
+
+    /// Returns the tree with a new text for each path, and without the paths that have none.
+    #[must_use]
+    pub fn with_edits(&self, edits: &BTreeMap<String, Option<String>>) -> Self {
+        let deleted = edits.iter().filter(|(_, text)| text.is_none());
+        let deleted: Vec<String> = deleted.map(|(path, _)| path.clone()).collect();
+        let texts = (edits.iter()).filter_map(|(path, text)| Some((path.clone(), text.clone()?)));
+        self.edited(texts, &deleted)
     }
 
     /// Returns all files below a folder, including those that git ignores.

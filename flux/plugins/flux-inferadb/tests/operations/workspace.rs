@@ -22,19 +22,41 @@ pub(crate) const ACCEPT_BUGS: &str =
     "--set accepted_bugs=[denies-granted-access,allows-revoked-access]";
 
 /// A Terraform that follows files in `home`. `REGION.plan` has the pending changes, and
-/// `REGION.effect` runs during their apply.
+/// `REGION.effect` runs during their apply. Once `REGION.revision` has a commit of production, an
+/// apply moves that to the checkout's, and `moves` lists each move.
 pub(crate) const TERRAFORM: &str = r#"#!/bin/sh -e
 root=${PWD##*/}
+values=environments/production.applied/$root.yaml
+text() { sed '/^image_tags:/,/^$/{/^image_tags:/d;/^  /d}' | sed 's/[\\"]/\\&/g; s/$/\\n/' | tr -d '\n'; }
+flux() {
+  [ -e ~/$root.revision ] || return 0
+  revision=$(cat ~/$root.revision) action=no-op
+  cd ../../../..
+  before=$(git show $revision:$values | text) after=$(text <$values)
+  git diff --quiet $revision -- flux/clusters/prod-$root ':!*/state/*' ':!*/cluster.yaml' && [ "$before" = "$after" ] || action=update
+  printf '{"address": "inferadb_flux.this", "type": "inferadb_flux", "change": {"actions": ["%s"],
+    "before": {"revision": "%s", "values": {"ENVIRONMENT_VALUES": "%s"}},
+    "after": {"values": {"ENVIRONMENT_VALUES": "%s"}}}}' $action $revision "$before" "$after"
+}
 case $1 in
   version) echo Terraform v1.11.0 ;;
   init) touch .terraform.lock.hcl ;;
-  plan) echo "$INFERADB_PROVIDER" >~/$root.provider ;;
-  show) cat ~/$root.plan 2>/dev/null || echo '{}' ;;
+  plan) echo "$INFERADB_PROVIDER" >~/$root.provider; echo "$*" >~/$root.options ;;
+  show)
+    changes=
+    grep -q target=inferadb_flux ~/$root.options || changes=$(sed -n 's/^{"resource_changes": *\[\(.*\)\]}$/\1/p' ~/$root.plan 2>/dev/null || true)
+    flux=
+    grep -q target=module ~/$root.options || flux=$(flux)
+    printf '{"resource_changes": [%s%s]}' "$changes" "${flux:+${changes:+,}$flux}" ;;
   apply)
+    move=
+    grep -q target=module ~/$root.options || case $(flux) in *'["update"]'*) move=$(git rev-parse HEAD) ;; esac
     cd
-    [ ! -e $root.effect ] || sh -e $root.effect
-    rm $root.plan
-    echo $root >>applied ;;
+    if ! grep -q target=inferadb_flux $root.options; then
+      [ ! -e $root.effect ] || sh -e $root.effect
+      [ ! -e $root.plan ] || { rm $root.plan && echo $root >>applied; }
+    fi
+    [ -z "$move" ] || { echo $move >$root.revision && echo $root >>moves; } ;;
 esac
 "#;
 

@@ -18,7 +18,7 @@ use tokio::time::{Instant, timeout_at};
 
 use super::inventory::{
     AccessArgs, Cluster, Fleet, KubeconfigContext, PINNED_FOR, RepositoryArgs, Role, SETTINGS,
-    STATE, Source,
+    Source,
 };
 use super::kubernetes::{Kubernetes, Object, kinds};
 
@@ -99,7 +99,7 @@ async fn ask(context: &KubeconfigContext) -> Result<Option<Answer>> {
     };
     let description = Description::parse(text)?;
     let (state, layers) = tokio::try_join!(
-        api.get(kinds::CONFIG_MAP, FLUX, STATE),
+        api.get(kinds::CONFIG_MAP, FLUX, inferadb_environment::CLUSTER_STATE),
         api.list(kinds::KUSTOMIZATION, FLUX)
     )?;
     let folder = Folder {

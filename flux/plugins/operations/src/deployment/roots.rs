@@ -1,7 +1,7 @@
 //! The Terraform root modules of an environment.
 
 use inferadb_environment::Release;
-use inferadb_environment::terraform::{BACKEND_OVERRIDE, region_backend};
+use inferadb_environment::terraform::{BACKEND_OVERRIDE, FLUX_FILE, region_backend};
 use inferadb_terminal::error::{Error, Result};
 
 use super::{Deployment, homes};
@@ -50,6 +50,22 @@ impl Deployment {
         let terraform = self.region_root(cluster)?;
         terraform.init(true).await?;
         Ok(terraform)
+    }
+
+    /// Lets a cluster sync its folder as the working tree has it, and changes no other resource.
+    /// Terraform does that, so that its state always says what Flux runs.
+    pub(crate) async fn move_revision(&self, cluster: &Cluster) -> Result<()> {
+        let file = self.region_root(cluster)?.folder().join(FLUX_FILE);
+        if !tokio::fs::try_exists(file).await.unwrap_or(true) {
+            return Ok(());
+        }
+        let step = Step::start(format!("Moving the revision of {}", cluster.name));
+        let terraform = self.initialized_root(cluster).await?;
+        let plan = terraform.plan_revision(&cluster.id(), &step).await?;
+        if !plan.changes.is_empty() {
+            terraform.apply(&plan, &step).await?;
+        }
+        Ok(())
     }
 
     fn root(&self, folder: &str, release: &Release, name: &str) -> Result<Terraform> {

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use inferadb_fleet::release::REVISION;
 use inferadb_terminal::error::{Error, ErrorKind, Result};
 use serde_json::{Value as Json, json};
 
@@ -85,6 +86,7 @@ pub(crate) async fn install(
         check_synced_path(run, cluster, running)?;
     }
     let running = running.filter(|running| has_same_url(running, &instance));
+    let moves_source = running.is_none();
     if let (Some(url), Some(tag), true) = (
         instance.text("/spec/sync/url"),
         instance.text("/spec/sync/ref"),
@@ -137,13 +139,14 @@ pub(crate) async fn install(
     apply_store_key(run.deployment, kubernetes).await?;
     apply_address(run, cluster, kubernetes).await?;
 
-    // Both objects are part of the synced folder, so Flux manages them from then on.
+    // These objects are part of the synced folder, so Flux manages them from then on.
     if running
         .as_ref()
         .is_none_or(|running| running.label("kustomize.toolkit.fluxcd.io/name").is_none())
     {
-        let settings = settings(cluster).await?;
-        kubernetes.apply(kinds::CONFIG_MAP, &settings).await?;
+        for config_map in settings(cluster).await? {
+            kubernetes.apply(kinds::CONFIG_MAP, &config_map).await?;
+        }
         let apply = async || match kubernetes.apply(kinds::FLUX_INSTANCE, &instance).await {
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(Poll::Pending(
                 "the kind FluxInstance is not served yet".to_owned(),
@@ -151,6 +154,20 @@ pub(crate) async fn install(
             result => result.map(|_| Poll::Done(())),
         };
         wait_until(&step, TIMEOUT, apply).await?;
+    }
+    if !cluster.is_on_docker() && !run.deployment.region(cluster)?.drill {
+        // The root Kustomization, and so the FluxInstance, waits for Terraform's source.
+        let has_controller = async || {
+            let controller = get(kinds::DEPLOYMENT, "source-controller").await?;
+            let waiting = || Poll::Pending(format!("{OPERATOR} has not installed Flux yet"));
+            Ok(controller.map_or_else(waiting, |_| Poll::Done(())))
+        };
+        let mut pods = PodWatch::new(cluster, kubernetes);
+        let installed = pods.wait_until(&step, TIMEOUT, has_controller).await;
+        installed.map_err(|error| error.next(next_step(cluster)))?;
+        if moves_source || get(kinds::GIT_REPOSITORY, REVISION).await?.is_none() {
+            Box::pin(run.deployment.move_revision(cluster)).await?;
+        }
     }
     let is_ready = async || {
         let running = get(kinds::FLUX_INSTANCE, "flux").await?;

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use inferadb_environment::{CLUSTER_SETTINGS, role_settings_file};
+use inferadb_environment::{CLUSTER_SETTINGS, IMAGE_TAGS, role_settings_file};
 use inferadb_terminal::error::{Error, Result};
 
 use crate::clients::inventory::Cluster;
@@ -36,13 +36,26 @@ pub(super) async fn instance(cluster: &Cluster) -> Result<Object> {
     read_object(&cluster.folder()?.join("flux-system/flux-instance.yaml")).await
 }
 
-/// Returns the ConfigMap `cluster-settings` as Flux will build it from the working tree.
-pub(super) async fn settings(cluster: &Cluster) -> Result<Object> {
-    let mut settings = read_object(&cluster.folder()?.join(CLUSTER_SETTINGS)).await?;
-    let role = read_object(&role_settings_file(cluster.folder()?)).await?;
-    let data = settings.0.get_mut("data").and_then(|it| it.as_object_mut());
-    if let (Some(data), Some(of_role)) = (data, role.0["data"].as_object()) {
-        data.extend(of_role.clone());
+/// Returns the ConfigMaps with the variables, as Flux will build them from the working tree.
+pub(super) async fn settings(cluster: &Cluster) -> Result<Vec<Object>> {
+    let folder = cluster.folder()?;
+    let files = [
+        folder.join(CLUSTER_SETTINGS),
+        role_settings_file(folder),
+        folder.join(IMAGE_TAGS),
+    ];
+    let mut config_maps: Vec<Object> = Vec::new();
+    for file in files {
+        if file.ends_with(IMAGE_TAGS) && !tokio::fs::try_exists(&file).await.unwrap_or(true) {
+            continue;
+        }
+        let object = read_object(&file).await?;
+        let same = config_maps.iter_mut().find(|it| it.name() == object.name());
+        let data = same.and_then(|same| same.0.get_mut("data")?.as_object_mut());
+        match data.zip(object.0["data"].as_object()) {
+            Some((data, further)) => data.extend(further.clone()),
+            None => config_maps.push(object),
+        }
     }
-    Ok(settings)
+    Ok(config_maps)
 }

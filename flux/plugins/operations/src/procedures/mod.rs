@@ -22,5 +22,5 @@ pub(crate) use options::{LeaseArgs, Plan, RecoveryArgs, resumable};
 pub(crate) use proposal::{LossReport, Proposal};
 pub(crate) use region::Region;
 pub(crate) use regions::Regions;
-pub(crate) use role::{check_role, is_pinned};
+pub(crate) use role::{check_role, is_pinned, role_settings};
 pub(crate) use session::{Leases, Session, way_home};

@@ -1,12 +1,12 @@
 //! The role of a running cluster.
 //!
-//! Git decides it, or for a cluster of the module `platform`, the ConfigMap `cluster-state`. A
+//! It is in the ConfigMap `cluster-state`, which follows Git unless the module `platform` made it. A
 //! failover must not wait for a review, for the Git server or for Flux' other layers, and a drill
 //! must not push. So they *pin* the role: they change the objects that depend on it, and tell
 //! Flux to leave those alone until its source agrees. Each pin leaves the stamp of the active data,
 //! so that a command that has paused cannot undo the roles of a later one.
 
-use inferadb_environment::{ABSENT_IN, DATABASE_CLIENT_LABEL};
+use inferadb_environment::{ABSENT_IN, CLUSTER_STATE, DATABASE_CLIENT_LABEL};
 use inferadb_terminal::error::{Error, ErrorKind, Result};
 use serde_json::{Value as Json, json};
 
@@ -77,13 +77,22 @@ fn pinned_for(settings: &Object) -> &str {
     stamp.as_str().unwrap_or_default()
 }
 
+/// Returns the ConfigMap with a cluster's role. Up to format 4, that is `cluster-settings`. The
+/// cluster decides, because the checkout can be ahead of it.
+pub(crate) async fn role_settings(api: &Kubernetes) -> Result<Option<Object>> {
+    match api
+        .get(kinds::CONFIG_MAP, Some(FLUX), CLUSTER_STATE)
+        .await?
+    {
+        None => api.get(kinds::CONFIG_MAP, Some(FLUX), SETTINGS).await,
+        state => Ok(state),
+    }
+}
+
 /// Fails while the roles in a cluster and in Git differ. A cluster that does not answer passes,
 /// because the check would otherwise block its repair.
 pub(crate) async fn check_role(cluster: &Cluster) -> Result<()> {
-    let settings = async {
-        let api = Kubernetes::connect(cluster).await?;
-        api.get(kinds::CONFIG_MAP, Some(FLUX), SETTINGS).await
-    };
+    let settings = async { role_settings(&Kubernetes::connect(cluster).await?).await };
     let Ok(Some(settings)) = settings.await else {
         return Ok(());
     };
@@ -113,8 +122,8 @@ impl Region {
     }
 
     async fn role_settings(&self) -> Result<Object> {
-        let name = self.cluster.role_config_map();
-        self.flux_object(kinds::CONFIG_MAP, name).await
+        let settings = role_settings(&self.api).await?;
+        settings.ok_or_else(|| self.lacks(kinds::CONFIG_MAP, CLUSTER_STATE))
     }
 
     /// Whether all Kustomizations have this role. A killed command can have changed only the
@@ -162,8 +171,8 @@ impl Region {
             }
             Ok(json!({ "data": data }))
         };
-        let name = self.cluster.role_config_map();
-        self.set_pin(kinds::CONFIG_MAP, name, Some(pin), settings)
+        let current = self.role_settings().await?;
+        self.set_pin(kinds::CONFIG_MAP, current.name(), Some(pin), settings)
             .await?;
         self.known_pin.replace(Some(pin.stamp.clone()));
         let spec = |layer: &Object| {
@@ -197,7 +206,7 @@ impl Region {
         let mut conflicts = 0;
         loop {
             let object = self.flux_object(kind, name).await?;
-            if name == self.cluster.role_config_map() {
+            if kind == kinds::CONFIG_MAP {
                 self.check_pin(&object, pin)?;
             } else {
                 self.check_pin(&self.role_settings().await?, pin)?;
@@ -253,8 +262,9 @@ impl Region {
             self.set_pin(kinds::KUSTOMIZATION, layer.name(), None, nothing)
                 .await?;
         }
-        let name = self.cluster.role_config_map();
-        self.set_pin(kinds::CONFIG_MAP, name, None, nothing).await?;
+        let current = self.role_settings().await?;
+        self.set_pin(kinds::CONFIG_MAP, current.name(), None, nothing)
+            .await?;
         self.reconcile(kinds::KUSTOMIZATION).await
     }
 
@@ -274,10 +284,14 @@ impl Region {
             .ok_or_else(|| Error::new(format!("{} syncs no branch", self.name())))
     }
 
-    /// Returns the commit that Flux has applied.
+    /// Returns the commit from which Flux has applied the role.
     pub(super) async fn applied_commit(&self) -> Result<String> {
-        let root = self.flux_object(kinds::KUSTOMIZATION, FLUX).await?;
-        Ok(root
+        let applier = match self.role_settings().await?.name() {
+            CLUSTER_STATE => CLUSTER_STATE,
+            _ => FLUX,
+        };
+        let applier = self.flux_object(kinds::KUSTOMIZATION, applier).await?;
+        Ok(applier
             .text("/status/lastAppliedRevision")
             .and_then(|revision| revision.rsplit(':').next())
             .unwrap_or_default()
@@ -285,15 +299,18 @@ impl Region {
     }
 
     async fn flux_object(&self, kind: Kind, name: &str) -> Result<Object> {
-        self.api.get(kind, Some(FLUX), name).await?.ok_or_else(|| {
-            let error = Error::new(format!("{} has no {} `{name}`", self.name(), kind.name));
-            if !self.cluster.is_in_git() {
-                return error.next("Run `terraform apply` for that region.");
-            }
-            error.next(format!(
-                "Run `flux inferadb bootstrap {} {}`.",
-                self.cluster.environment, self.cluster.region
-            ))
-        })
+        let object = self.api.get(kind, Some(FLUX), name).await?;
+        object.ok_or_else(|| self.lacks(kind, name))
+    }
+
+    fn lacks(&self, kind: Kind, name: &str) -> Error {
+        let error = Error::new(format!("{} has no {} `{name}`", self.name(), kind.name));
+        if !self.cluster.is_in_git() {
+            return error.next("Run `terraform apply` for that region.");
+        }
+        error.next(format!(
+            "Run `flux inferadb bootstrap {} {}`.",
+            self.cluster.environment, self.cluster.region
+        ))
     }
 }

@@ -159,7 +159,15 @@ fn stays(id: &Id, object: Option<&Object>, folder: &Index<'_>) -> bool {
     let identity = defined::identity(|key| spec.pointer(&format!("/{key}"))?.as_str());
     let components = spec["components"].as_array().into_iter().flatten();
     let specs = defined::with_components(identity, components.filter_map(Json::as_str));
-    specs.iter().all(|spec| entries.contains(spec))
+    let has = |live: &BTreeMap<String, String>, entry: &BTreeMap<String, String>| {
+        // Flux has substituted the variables of the live object, such as the role in a component.
+        let is_same = |((key, live), (other, text)): ((&String, &String), (&String, &String))| {
+            let start = text.split_once("${").map(|(start, _)| start);
+            key == other && (live == text || start.is_some_and(|start| live.starts_with(start)))
+        };
+        live.len() == entry.len() && live.iter().zip(entry).all(is_same)
+    };
+    (specs.iter()).all(|spec| entries.iter().any(|entry| has(spec, entry)))
 }
 
 /// Returns an object and all that Flux deletes with it.

@@ -4,8 +4,8 @@ use super::side::Side;
 
 /// A key of a ConfigMap in `flux-system` whose change `diff` warns about.
 pub struct GuardedSetting {
-    /// The name of the ConfigMap.
-    pub config_map: &'static str,
+    /// The names of the ConfigMaps that can have the key. The first one in a cluster counts.
+    pub config_maps: &'static [&'static str],
     /// The key in its `data`.
     pub key: &'static str,
     /// The risk, and what to do instead.
@@ -22,10 +22,12 @@ impl GuardedSetting {
     }
 
     fn value<'c>(&self, side: &Side<'c>) -> Option<&'c serde_json::Value> {
-        let mut objects = side.objects.values().map(|applied| applied.object);
-        let settings = objects.find(|object| {
-            object.is("", "ConfigMap")
-                && (object.namespace(), object.name()) == ("flux-system", self.config_map)
+        let settings = self.config_maps.iter().find_map(|name| {
+            let mut objects = side.objects.values().map(|applied| applied.object);
+            objects.find(|object| {
+                object.is("", "ConfigMap")
+                    && (object.namespace(), object.name()) == ("flux-system", name)
+            })
         })?;
         Some(&settings.0["data"][self.key])
     }

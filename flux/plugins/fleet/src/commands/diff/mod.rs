@@ -113,9 +113,9 @@ fn compare(
     } else {
         Revisions::resolve(&builder.repository, &args.old, args.new.as_deref())?
     };
-    let (old_tree, mut new_tree) = revisions.read(&builder.repository)?;
+    let (mut old_tree, mut new_tree) = revisions.read(&builder.repository)?;
     if args.for_plan {
-        new_tree = revisions::edit_from_input(&new_tree)?;
+        (old_tree, new_tree) = revisions::edit_from_input(&old_tree, &new_tree)?;
     }
     let trees = [old_tree.clone(), new_tree.clone()];
     let check_reads = || trees.iter().try_for_each(Tree::check_reads);

@@ -63,18 +63,13 @@ impl Revisions {
     }
 }
 
-/// Applies the edits of `plan`. They are a JSON object with the new text of each path, or with
+/// Applies the edits of `plan`. Each side has a JSON object with the new text of each path, or with
 /// `null` for a file that goes.
-pub(super) fn edit_from_input(tree: &Tree) -> Result<Tree> {
-    let edits: BTreeMap<String, Option<String>> = serde_json::from_reader(std::io::stdin().lock())
-        .map_err(|error| Error::Usage(format!("invalid edits on standard input: {error}")))?;
-    let deleted = edits.iter().filter(|(_, text)| text.is_none());
-    let deleted: Vec<String> = deleted.map(|(path, _)| path.clone()).collect();
-    let texts = edits.into_iter();
-    Ok(tree.edited(
-        texts.filter_map(|(path, text)| Some((path, text?))),
-        &deleted,
-    ))
+pub(super) fn edit_from_input(old: &Tree, new: &Tree) -> Result<(Tree, Tree)> {
+    let [of_old, of_new]: [BTreeMap<String, Option<String>>; 2] =
+        serde_json::from_reader(std::io::stdin().lock())
+            .map_err(|error| Error::Usage(format!("invalid edits on standard input: {error}")))?;
+    Ok((old.with_edits(&of_old), new.with_edits(&of_new)))
 }
 
 fn or_head(revision: &str) -> &str {

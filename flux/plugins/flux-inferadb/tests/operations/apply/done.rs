@@ -9,15 +9,13 @@ const HEALTHY: &str =
     "fdb_database_available=1 fdb_data_healthy=1 fdb_fault_tolerance_data_nodes=2";
 
 impl Production {
-    /// Lets the operator of `sfo1` begin a change with each push, and never finish it.
+    /// Lets the operator of `sfo1` begin a change with the next apply, and never finish it.
     fn slow_down_operator(&self, work: &str) {
         self.workspace.write("home/sfo1.sample", HEALTHY);
         let rolling = database(2, json!({ "reconciled": 1, work: 2 }));
         self.workspace.write("home/rolling", &rolling);
-        let hook = "#!/bin/sh\ngit log -1 --format=%s main | grep -q sfo1 && cp ../rolling ../sfo1.database";
-        self.workspace.install("operator", hook);
-        let install = "install -D home/bin/operator home/fork.git/hooks/post-receive";
-        self.workspace.shell(install);
+        self.workspace
+            .write("home/sfo1.effect", "cp rolling sfo1.database");
         self.finish_rollout(1);
     }
 
@@ -39,11 +37,13 @@ fn database(generation: u64, generations: serde_json::Value) -> String {
 
 #[test]
 #[ignore = "needs kustomize, schemas"]
-fn only_a_database_that_holds_its_nodes_shrinks() {
+fn a_database_without_its_hold_does_not_shrink_with_the_release_that_brings_it() {
     let production = Production::new();
     let nodes = "--set regions.sfo1.worker_pools.database.count";
     production.merge(&format!("{nodes}=12"));
     production.apply("sfo1 --yes").exits(0);
+    let upgrade = format!("upgrade production --to {}", production.releases[1]);
+    production.run(&upgrade).exits(0);
     production.merge(&format!("{nodes}=9"));
     production.change("update", 2);
     for options in ["", "--repair"] {
@@ -105,7 +105,7 @@ fn the_standby_has_rolled_out_each_key_of_the_database_before_the_active_region_
         workspace.write("home/sfo1.sample", &HEALTHY.replace("=2", "=1"));
         stops("the loss of 1 nodes, and before of 2");
         workspace.write("home/sfo1.sample", HEALTHY);
-        workspace.shell("rm home/fork.git/hooks/post-receive");
+        workspace.shell("rm home/sfo1.effect");
         production.apply("--yes").exits(0);
     }
 }

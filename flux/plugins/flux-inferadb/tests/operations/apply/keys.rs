@@ -1,22 +1,18 @@
-//! A changed key reaches Flux only through `apply`, in the order that the key declares.
+//! A changed key reaches Flux only through an apply, in the order that the key declares.
 
 use test_support::program;
 
 use super::production::{Production, WITHOUT_INFERADB};
 
+/// A change that needs a commit of `apply`.
+const LONGER_RETENTION: &str = "--set backup.restorable_days=60 --set backup.noncurrent_days=60";
 const PROTECT: &str = "#!/bin/sh\n[ $1 != refs/heads/main ]";
 
 impl Production {
     /// Changes the environment's file, and merges that.
     pub(super) fn merge(&self, options: &str) {
-        let before = self.flux_files();
         self.run(&format!("init production {options}")).exits(0);
         self.push();
-        assert_eq!(
-            self.flux_files(),
-            before,
-            "the merge has changed what Flux reads"
-        );
     }
 
     pub(super) fn on_remote(&self, arguments: &str) -> String {
@@ -24,8 +20,9 @@ impl Production {
             .shell(&format!("git -C home/fork.git {arguments}"))
     }
 
-    fn flux_files(&self) -> String {
-        self.on_remote("rev-parse main:flux/clusters/prod-nyc1 main:flux/clusters/prod-sfo1")
+    /// Returns the regions whose revision Terraform has moved, in order.
+    pub(super) fn moves(&self) -> String {
+        self.workspace.read("home/moves").trim().replace('\n', " ")
     }
 
     /// Returns the subjects of the commits since the last merge, the oldest first.
@@ -39,9 +36,16 @@ impl Production {
         subjects
     }
 
+    /// Returns a variable as Flux has it.
     pub(super) fn setting(&self, region: &str, key: &str) -> String {
         let settings = test_support::settings::merged(|file| {
-            let text = self.on_remote(&format!("show main:flux/clusters/prod-{region}/{file}"));
+            let revision = self.workspace.read(&format!("home/{region}.revision"));
+            let commit = if file.starts_with("state/") {
+                "main"
+            } else {
+                revision.trim()
+            };
+            let text = self.on_remote(&format!("show {commit}:flux/clusters/prod-{region}/{file}"));
             serde_saphyr::from_str(&text).unwrap()
         });
         settings["data"][key].as_str().unwrap().to_owned()
@@ -60,6 +64,34 @@ impl Production {
              git push -q origin +HEAD:refs/heads/merged && git -C home/fork.git update-ref refs/heads/main merged"
         ));
     }
+}
+
+#[test]
+#[ignore = "needs kustomize, schemas"]
+fn an_ordinary_change_needs_one_merge_and_no_commit() {
+    let production = Production::new();
+    production.merge("--set replicas.engine.max=7");
+    production.protect();
+    let replicas = || ["sfo1", "nyc1"].map(|it| production.setting(it, "ENGINE_REPLICAS_MAX"));
+    assert_eq!(replicas(), ["15", "15"]);
+    production
+        .run("plan production --exit-code")
+        .exits(1)
+        .says("replicas.engine.max: 15 → 7")
+        .says("maxReplicas: 7");
+
+    production
+        .workspace
+        .write("home/sfo1.effect", "touch sfo1.broken");
+    production.apply_in_vain().says("Stopped at prod-sfo1");
+    assert_eq!(replicas(), ["7", "15"]);
+    production
+        .workspace
+        .shell("rm home/sfo1.effect home/sfo1.broken");
+    production.apply("--yes").exits(0);
+    assert_eq!(production.moves(), "sfo1 nyc1");
+    assert_eq!(production.commits(), [""; 0]);
+    production.run("plan production --exit-code").exits(0);
 }
 
 #[test]
@@ -115,10 +147,11 @@ fn on_a_protected_branch_the_old_name_stays_until_the_new_one_works() {
     let apply =
         |options: &str| production.apply(&format!("--plan home/plan.json --timeout 2s {options}"));
     let names = |region: &str| {
-        let layers = production.on_remote(&format!(
-            "show main:flux/clusters/prod-{region}/configs.yaml"
-        ));
-        let mut names = vec![production.setting(region, "DNS_RECORD")];
+        let show =
+            |file| production.on_remote(&format!("show main:flux/clusters/prod-{region}/{file}"));
+        let (layers, settings) = (show("configs.yaml"), show("cluster-settings.yaml"));
+        let settings: serde_json::Value = serde_saphyr::from_str(&settings).unwrap();
+        let mut names = vec![settings["data"]["DNS_RECORD"].as_str().unwrap().to_owned()];
         let others = ["api", "authz"]
             .into_iter()
             .filter(|it| layers.contains(&format!("https-{it}")));
@@ -146,6 +179,7 @@ fn on_a_protected_branch_the_old_name_stays_until_the_new_one_works() {
     step(works, "sfo1", "authz authz+api");
     step(works, "nyc1", "authz authz");
     apply(works).exits(0);
+    assert_eq!(production.moves(), "sfo1 nyc1 sfo1 nyc1 sfo1 nyc1");
     production.run("plan production --exit-code").exits(0);
 }
 
@@ -154,7 +188,7 @@ fn on_a_protected_branch_the_old_name_stays_until_the_new_one_works() {
 fn a_failover_deploys_nothing_that_is_pending_and_no_later_merge_undoes_it() {
     let production = Production::new();
     let workspace = &production.workspace;
-    production.merge("--set replicas.engine.max=7");
+    production.merge(LONGER_RETENTION);
     production.protect();
     production
         .apply("--yes")
@@ -173,14 +207,16 @@ fn a_failover_deploys_nothing_that_is_pending_and_no_later_merge_undoes_it() {
     }
     workspace.shell("git checkout -q environments/production.yaml && git commit -qam 'Fail over'");
     assert_eq!(
-        workspace.shell("git log --oneline -G REPLICAS_MAX HEAD~1.."),
+        workspace.shell("git log --oneline -G RETENTION_DAYS HEAD~1.."),
         ""
     );
 
     production.merge_branch("apply/prod-sfo1");
     let settings = |key| ["sfo1", "nyc1"].map(|region| production.setting(region, key));
     assert_eq!(settings("DATABASE_ROLE"), ["active", "standby"]);
-    assert_eq!(settings("ENGINE_REPLICAS_MAX"), ["7", "15"]);
+    production.apply("sfo1 --yes --accept-problems").exits(0);
+    assert_eq!(settings("FDB_BACKUP_RETENTION_DAYS"), ["60", "30"]);
+    assert_eq!(settings("DATABASE_ROLE"), ["active", "standby"]);
     production
         .run("init production")
         .exits(0)
@@ -192,7 +228,7 @@ fn a_failover_deploys_nothing_that_is_pending_and_no_later_merge_undoes_it() {
 fn the_check_of_its_branch_fails_after_a_revert() {
     let production = Production::new();
     let workspace = &production.workspace;
-    production.merge("--set replicas.engine.max=7");
+    production.merge(LONGER_RETENTION);
     production.protect();
     production.apply("--yes").exits(2).says("Merge the branch");
     // The Git host checks a merge commit.
@@ -207,17 +243,19 @@ fn the_check_of_its_branch_fails_after_a_revert() {
     workspace.shell("git revert --no-edit HEAD");
     check()
         .exits(1)
-        .says("deploys a value of `replicas.engine.max` that the environment's file no longer has");
+        .says("deploys a value of `backup.restorable_days`");
 }
 
 #[test]
 #[ignore = "needs kustomize"]
 fn a_wrong_git_url_never_reaches_flux() {
     let production = Production::new();
-    let before = production.flux_files();
     production.merge("--git-url https://git.example/typo.git");
     production.apply("--yes").exits(2).says("correct `git_url`");
-    assert_eq!(production.flux_files(), before);
+    assert_eq!(
+        (production.moves(), production.commits()),
+        Default::default()
+    );
     production.merge("--git-url https://git.example/fork.git");
     production.apply("--yes").exits(0).says("No changes");
 }

@@ -117,6 +117,8 @@ impl Production {
             .exits(0);
         self.run(&format!("init production {second}")).exits(0);
         self.push();
+        self.workspace
+            .shell("git rev-parse HEAD | tee home/nyc1.revision >home/sfo1.revision");
         self
     }
 
@@ -226,7 +228,7 @@ impl FakeApi for Api {
     fn request(&self, method: &str, path: &str, body: &Value) -> Option<Value> {
         let read = |name| serde_json::from_slice(&fs::read(self.file(name)).ok()?).ok();
         match (method, path.rsplit('/').next()?) {
-            ("GET", "cluster-settings") => read("settings"),
+            ("GET", "cluster-state") => read("settings"),
             ("GET", "fdb-holder") => read("hold"),
             ("GET", "inferadb-apply") => read("baseline"),
             ("PATCH", "inferadb-apply") => {

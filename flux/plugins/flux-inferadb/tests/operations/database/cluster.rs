@@ -19,6 +19,7 @@ const SOURCE: &str =
     "/apis/source.toolkit.fluxcd.io/v1/namespaces/flux-system/gitrepositories/flux-system";
 const DENIAL: &str =
     "/apis/cilium.io/v2/namespaces/inferadb/ciliumnetworkpolicies/deny-fdb-clients-during-restore";
+const ROLE: &str = "${DATABASE_ROLE}";
 pub(super) const PODS: &str = "/api/v1/namespaces/inferadb/pods";
 
 /// What is behind the API.
@@ -29,12 +30,20 @@ pub(super) trait Backend: Send + Sync {
     fn changed(&self, change: String);
 }
 
+/// What depends on the role in the commit that Flux has fetched.
+#[derive(Clone, Default)]
+struct Fetched {
+    /// Each with its path.
+    config_maps: Vec<(&'static str, Value)>,
+    /// The texts of the Kustomizations that have [`ROLE`].
+    layers: Vec<String>,
+}
+
 pub(super) struct Cluster {
     pub(super) name: String,
     /// The repository with its role. A cluster of the module `platform` has none.
     origin: Option<PathBuf>,
-    /// The objects with the role in the commit that Flux has fetched, each with its path.
-    fetched: Mutex<Vec<(String, Value)>>,
+    fetched: Mutex<Fetched>,
     /// By path.
     pub(super) objects: Mutex<BTreeMap<String, Value>>,
     pub(super) backend: OnceLock<&'static dyn Backend>,
@@ -119,7 +128,10 @@ impl Cluster {
     }
 
     pub(super) fn settings(&self) -> BTreeMap<String, String> {
-        serde_json::from_value(self.get(SETTINGS).unwrap()["data"].take()).unwrap()
+        let data = |path| -> BTreeMap<String, String> {
+            serde_json::from_value(self.get(path).unwrap()["data"].take()).unwrap()
+        };
+        [SETTINGS, STATE].into_iter().flat_map(data).collect()
     }
 
     pub(super) fn setting(&self, name: &str) -> String {
@@ -161,24 +173,23 @@ impl Cluster {
         }
         let commit = self.git(&["rev-parse", "main"]);
         let commit = commit.trim();
-        let documents = |file: &str| -> Vec<Value> {
-            let path = format!("{commit}:flux/clusters/{}/{file}", self.name);
-            serde_saphyr::from_multiple(&self.git(&["show", &path])).unwrap()
+        let text = |file: &str| {
+            self.git(&[
+                "show",
+                &format!("{commit}:flux/clusters/{}/{file}", self.name),
+            ])
         };
-        let resources = |folder: &str| -> Vec<String> {
-            let list = &documents(&format!("{folder}/kustomization.yaml"))[0]["resources"];
-            let names = list.as_array().unwrap().iter();
-            let path = |name: &Value| format!("{folder}/{}", name.as_str().unwrap());
-            names.map(path).collect()
+        let yaml = |file: &str| -> Value { serde_saphyr::from_str(&text(file)).unwrap() };
+        let files = yaml("kustomization.yaml")["resources"].take();
+        let files = files.as_array().unwrap().iter();
+        let mut layers: Vec<String> = files.map(|file| text(file.as_str().unwrap())).collect();
+        layers.retain(|text| text.contains(ROLE));
+        let settings = (SETTINGS, yaml("cluster-settings.yaml"));
+        let state = (STATE, test_support::settings::state(yaml));
+        let fetched = Fetched {
+            config_maps: vec![settings, state],
+            layers,
         };
-        let settings = test_support::settings::merged(|file| documents(file).remove(0));
-        let mut fetched = vec![(SETTINGS.to_owned(), settings)];
-        for file in resources(&resources("role")[0]) {
-            for layer in documents(&file) {
-                let name = layer["metadata"]["name"].as_str().unwrap();
-                fetched.push((format!("{KUSTOMIZATIONS}/{name}"), layer));
-            }
-        }
         *self.fetched.lock().unwrap() = fetched;
         self.put(SOURCE, &json!({ "status": { "commit": commit } }));
         self.apply();
@@ -187,22 +198,33 @@ impl Cluster {
     fn apply(&self) {
         let commit = self.get(SOURCE).unwrap()["status"]["commit"].take();
         let commit = commit.as_str().unwrap_or("0");
-        let root = json!({
-            "metadata": { "name": "flux-system" },
-            "status": { "lastAppliedRevision": format!("refs/heads/main@sha1:{commit}") },
-        });
-        let mut objects = self.fetched.lock().unwrap().clone();
-        if self.origin.is_none() {
-            for layer in platform::layers(&self.setting("DATABASE_ROLE")) {
-                let name = layer["metadata"]["name"].as_str().unwrap();
-                objects.push((format!("{KUSTOMIZATIONS}/{name}"), layer));
+        let apply = |path: &str, object: &Value| {
+            if !self.get(path).as_ref().is_some_and(is_pinned) {
+                self.put(path, object);
             }
+        };
+        let fetched = self.fetched.lock().unwrap().clone();
+        for (path, config_map) in &fetched.config_maps {
+            apply(path, config_map);
         }
-        objects.push((format!("{KUSTOMIZATIONS}/flux-system"), root));
-        for (path, object) in objects {
-            if !self.get(&path).as_ref().is_some_and(is_pinned) {
-                self.put(&path, &object);
-            }
+        let role = self.setting("DATABASE_ROLE");
+        let mut layers = Vec::new();
+        for text in &fetched.layers {
+            let documents: Vec<Value> =
+                serde_saphyr::from_multiple(&text.replace(ROLE, &role)).unwrap();
+            layers.extend(documents);
+        }
+        if self.origin.is_none() {
+            layers.extend(platform::layers(&role));
+        }
+        // The root reads the revision that Terraform has deployed, which no failover moves.
+        for (name, commit) in [("flux-system", "0"), ("cluster-state", commit)] {
+            let status = json!({ "lastAppliedRevision": format!("refs/heads/main@sha1:{commit}") });
+            layers.push(json!({ "metadata": { "name": name }, "status": status }));
+        }
+        for layer in layers {
+            let name = layer["metadata"]["name"].as_str().unwrap();
+            apply(&format!("{KUSTOMIZATIONS}/{name}"), &layer);
         }
     }
 

@@ -23,16 +23,14 @@ const HOME_KEYS: [&str; 4] = [
 ];
 
 const INFERADB: &str = "foundationdb,inferadb";
-const SETTINGS_SOURCE: &str = "      - kind: ConfigMap\n        name: cluster-settings\n";
 /// What the first region's folder spells out, and the variables for it.
-const VARIABLES: [(&str, &str); 7] = [
+const VARIABLES: [(&str, &str); 6] = [
     ("idb-000000004a17-production-nyc1", "${BUCKET_PREFIX}"),
     ("idb-123456789012-production-nyc1", "${BUCKET_PREFIX}"),
     ("production-nyc1-pv", "${ENVIRONMENT}-${REGION}-pv"),
     (" sfo3.", " ${BACKUP_REGION}."),
     (".us-east-1.", ".${BACKUP_REGION}."),
     ("api.example.com", "${DNS_RECORD}.${DNS_ZONE}"),
-    ("roles/active", "roles/${DATABASE_ROLE}"),
 ];
 
 /// Returns policies that take the names of those in Flux' release.
@@ -99,7 +97,13 @@ fn settings_for_module(text: &str, options: &str) -> String {
 
 /// Returns a file of a cluster's folder as the module needs it, or nothing.
 fn for_module(name: &str, text: &str, options: &str) -> Option<String> {
-    let is_of_plugin = ["cluster.yaml", "kustomization.yaml", "secrets.yaml"].contains(&name);
+    let is_of_plugin = [
+        "cluster.yaml",
+        "kustomization.yaml",
+        "secrets.yaml",
+        "state.yaml",
+    ]
+    .contains(&name);
     if is_of_plugin || name.contains('/') {
         return None;
     }
@@ -113,8 +117,10 @@ fn for_module(name: &str, text: &str, options: &str) -> Option<String> {
     for (value, variable) in VARIABLES {
         text = text.replace(value, variable);
     }
-    let state = SETTINGS_SOURCE.replace("cluster-settings", "cluster-state");
-    text = text.replace(SETTINGS_SOURCE, &format!("{SETTINGS_SOURCE}{state}"));
+    text = text
+        .replace("roles/active", "roles/${DATABASE_ROLE}")
+        .replace("roles/$${", "roles/${")
+        .replace("  labels: { inferadb.com/has-variables: \"true\" }\n", "");
     for home in ["aws", "digitalocean", "gcp"] {
         text = text
             .replace(&format!("    - ../../homes/{home}/app\n"), "")
@@ -127,10 +133,6 @@ fn for_module(name: &str, text: &str, options: &str) -> Option<String> {
         .replace(
             "    - { name: flux-system, readyExpr: \"'inferadb.com/dns-checked' in self.metadata.annotations\" }\n",
             "",
-        )
-        .replace(
-            "annotations: { inferadb.com/external-host:",
-            "annotations: { inferadb.com/wait: disabled, inferadb.com/external-host:",
         );
     assert!(!text.contains("dns-checked"), "only the plugin sets that");
     if name == "cluster-settings.yaml" {
@@ -167,10 +169,18 @@ fn generate(
     let mut folder: BTreeMap<String, String> = (files.iter())
         .filter_map(|(path, text)| {
             let name = path.strip_prefix(&format!("flux/clusters/{cluster}/"))?;
-            let name = name.trim_prefix("role/active/");
             Some((name.to_owned(), for_module(name, text, options)?))
         })
         .collect();
+    // Only the module writes `cluster-state`, so the tags deploy with the folder.
+    if let Some(tags) = files.get(&format!("flux/clusters/{cluster}/state/image-tags.yaml")) {
+        let (_, lines) = tags.split_once("data:\n  ENGINE").unwrap();
+        let settings = folder.get_mut("cluster-settings.yaml").unwrap();
+        *settings = settings.replace(
+            "  ENGINE_REPLICAS_MIN",
+            &format!("  ENGINE{lines}  ENGINE_REPLICAS_MIN"),
+        );
+    }
     folder.insert("flux-policies.yaml".to_owned(), policies());
     let names: String = folder.keys().map(|name| format!("  - {name}\n")).collect();
     let list = format!(

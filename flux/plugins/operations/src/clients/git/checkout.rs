@@ -224,8 +224,9 @@ impl Checkout<'_> {
 
     /// Does what `git pull --ff-only` would do for a pushed commit, and returns a line about both.
     pub(crate) async fn follow(self, commit: &str, message: &str) -> String {
-        let is_pulled =
-            self.is_on_branch().await && self.succeeds("merge", &["--ff-only", commit]).await;
+        let is_detached = !self.succeeds("symbolic-ref", &["--quiet", "HEAD"]).await;
+        let is_pulled = (is_detached || self.is_on_branch().await)
+            && self.succeeds("merge", &["--ff-only", commit]).await;
         let advice = if is_pulled {
             ""
         } else {

@@ -12,7 +12,7 @@ use clap::Args;
 use clouds::{CloudRegion, ProviderType};
 use inferadb_environment::cluster_file::ClusterFile;
 use inferadb_environment::{
-    CLUSTER_SETTINGS, Environment, EnvironmentError, Profile, ROLE_SETTINGS,
+    CLUSTER_SETTINGS, Environment, EnvironmentError, Profile, ROLE_COMPONENT, ROLE_SETTINGS,
 };
 use inferadb_fleet::repository::tree::Tree;
 use inferadb_terminal::error::{Error, Result};
@@ -25,8 +25,6 @@ pub(crate) use target::ClusterArgs;
 const CLUSTERS: &str = "flux/clusters";
 /// The ConfigMap with the variables of a cluster's manifests.
 pub(crate) const SETTINGS: &str = "cluster-settings";
-/// The ConfigMap whose values `inferadb_flux` sets only once.
-pub(crate) const STATE: &str = "cluster-state";
 /// The annotation with the stamp of the data for which a command has last set a cluster's role.
 pub(crate) const PINNED_FOR: &str = "inferadb.com/pinned-for";
 
@@ -120,7 +118,12 @@ impl Fleet {
         let mut unreadable = Vec::new();
         for entry in std::fs::read_dir(&folder).map_err(missing)? {
             let entry = entry.map_err(missing)?;
-            let files = [ClusterFile::NAME, CLUSTER_SETTINGS, ROLE_SETTINGS];
+            let files = [
+                ClusterFile::NAME,
+                CLUSTER_SETTINGS,
+                ROLE_SETTINGS,
+                ROLE_COMPONENT,
+            ];
             let files = files.map(|file| entry.path().join(file));
             let Some(file) = files.iter().find(|file| file.exists()) else {
                 continue;
@@ -332,14 +335,6 @@ impl Cluster {
     /// Whether Git decides its role.
     pub(crate) const fn is_in_git(&self) -> bool {
         matches!(self.source, Source::Folder(_))
-    }
-
-    /// Returns the name of the ConfigMap in `flux-system` that has its role.
-    pub(crate) const fn role_config_map(&self) -> &'static str {
-        match self.source {
-            Source::Folder(_) => SETTINGS,
-            Source::Description => STATE,
-        }
     }
 
     /// Returns the folder that Flux syncs.

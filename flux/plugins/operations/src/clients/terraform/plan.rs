@@ -3,7 +3,10 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use inferadb_environment::terraform::{CLUSTER_ADDRESS, REPAIR_OVERRIDE};
+use inferadb_environment::terraform::{
+    CLUSTER_ADDRESS, FLUX_ADDRESS, REPAIR_OVERRIDE, flux_override,
+};
+use inferadb_environment::{RUNNING_VALUES, Running};
 use inferadb_terminal::error::{Error, Result};
 use provider_requests::Disruption;
 use serde::Deserialize;
@@ -23,6 +26,8 @@ pub(crate) struct Plan {
     pub(crate) changes: Vec<Change>,
     /// Each warning, with the address of its resource.
     pub(crate) warnings: Vec<(Option<String>, String)>,
+    /// What the state says that Flux runs in a region.
+    pub(crate) running: Option<Running>,
     has_output_changes: bool,
     /// Whether it has only the resources of `-target`.
     pub(super) is_targeted: bool,
@@ -81,6 +86,22 @@ impl Change {
         self.kind.starts_with("inferadb_")
     }
 
+    /// Returns what the state has, if this is the resource that moves Flux' revision.
+    fn running(&self) -> Option<Running> {
+        let before = (self.address == FLUX_ADDRESS).then_some(&self.change.before)?;
+        Some(Running {
+            revision: before["revision"].as_str()?.to_owned(),
+            values: before["values"][RUNNING_VALUES].as_str()?.to_owned(),
+        })
+    }
+
+    /// Whether it gives a cluster other values of the environment's file than it has got before.
+    pub(crate) fn deploys_keys(&self) -> bool {
+        self.address == FLUX_ADDRESS
+            && self.action() == "update"
+            && self.change.before["values"] != self.change.after["values"]
+    }
+
     /// Whether a boolean attribute is true in the state.
     pub(crate) fn is_enabled(&self, attribute: &str) -> bool {
         self.change.before[attribute] == true
@@ -104,7 +125,8 @@ impl Change {
 
     /// Returns what an update or a replacement changes, apart from what the rollout describes.
     pub(crate) fn attributes(&self) -> Vec<AttributeChange> {
-        if !matches!(self.action(), "update" | "replace") {
+        // The report has the keys and the objects instead, which a squash does not change.
+        if !matches!(self.action(), "update" | "replace") || self.address == FLUX_ADDRESS {
             return Vec::new();
         }
         let values = Values {
@@ -163,16 +185,27 @@ impl Drop for Plan {
 }
 
 impl Terraform {
-    /// Plans only the cluster. The saved plan includes the override file, so that is deleted at
-    /// once.
+    /// Plans only the cluster.
     pub(crate) async fn plan_repair(&self, step: &Step) -> Result<Plan> {
+        self.plan_alone(CLUSTER_ADDRESS, REPAIR_OVERRIDE.1, step)
+            .await
+    }
+
+    /// Plans only the move of Flux' revision in a cluster.
+    pub(crate) async fn plan_revision(&self, cluster_id: &str, step: &Step) -> Result<Plan> {
+        self.plan_alone(FLUX_ADDRESS, &flux_override(cluster_id), step)
+            .await
+    }
+
+    /// Plans one resource, with an override that cuts its dependencies. The saved plan includes the
+    /// override file, so that is deleted at once.
+    async fn plan_alone(&self, address: &str, text: &str, step: &Step) -> Result<Plan> {
         self.unlock(step).await?;
-        let (name, text) = REPAIR_OVERRIDE;
-        let file = self.folder.join(name);
+        let file = self.folder.join(REPAIR_OVERRIDE.0);
         tokio::fs::write(&file, text)
             .await
             .map_err(|error| Error::file("write", &file, error))?;
-        let plan = self.plan(&[format!("-target={CLUSTER_ADDRESS}")]).await;
+        let plan = self.plan(&[format!("-target={address}")]).await;
         self.delete_repair_override().await?;
         plan
     }
@@ -201,6 +234,7 @@ impl Terraform {
             file,
             changes: Vec::new(),
             warnings: Vec::new(),
+            running: None,
             has_output_changes: false,
             is_targeted: options.iter().any(|option| option.starts_with("-target=")),
             max_disruption: None,
@@ -248,6 +282,7 @@ impl Terraform {
             .output_changes
             .values()
             .any(|output| output.actions != ["no-op"]);
+        plan.running = shown.resource_changes.iter().find_map(Change::running);
         plan.changes = shown
             .resource_changes
             .into_iter()

@@ -97,6 +97,7 @@ impl Tool {
             ("CHECKPOINT_DISABLE", "1"),
             ("TF_WORKSPACE", "default"),
             ("TF_DATA_DIR", ".terraform"),
+            (provider_requests::PLUGIN_FOLLOWS_FLUX, "true"),
         ];
         let options = std::env::vars_os()
             .map(|(name, _)| name)

@@ -53,9 +53,7 @@ fn difference(plan: &Preview, approved: &Preview) -> Option<String> {
     }
     plan.roots().find_map(|(name, changes)| {
         let shown = approved.roots().find(|(other, _)| *other == name);
-        let mut resources = changes.resources.iter();
-        let new = resources
-            .find(|change| shown.is_none_or(|(_, shown)| !shown.resources.contains(change)))?;
+        let new = changes.beyond(shown.map(|(_, shown)| shown))?;
         Some(format!(
             "it does not show this {} of `{}` in {name}",
             new.action, new.address

@@ -14,6 +14,7 @@ mod progression;
 mod regions;
 mod rollout;
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use inferadb_terminal::Status;
@@ -88,7 +89,6 @@ async fn apply(args: &ApplyArgs, deployment: &Deployment) -> Result<Outcome> {
         preview::check_database_upgrade(deployment, cluster).await?;
         preconditions::check_holder(deployment, cluster).await?;
     }
-    preconditions::check_agents(deployment, &running).await?;
     preconditions::check_destroyed(deployment, &steps).await?;
     Box::pin(regions::check_added(deployment, &steps)).await?;
     let databases = Box::pin(regions::open(deployment, &steps)).await?;
@@ -118,10 +118,8 @@ async fn apply(args: &ApplyArgs, deployment: &Deployment) -> Result<Outcome> {
     let preview = Box::pin(plan(args, deployment, &plans, Some(&base))).await?;
     checked.dns_warnings.iter().for_each(|it| print_warning(it));
     let health = Health::new(deployment, args);
-    let unfinished = Box::pin(preconditions::unfinished(
-        &health, &running, &preview, &branch,
-    ))
-    .await?;
+    preconditions::check_agents(deployment, &running, &preview).await?;
+    let unfinished = Box::pin(preconditions::unfinished(&running, &preview)).await?;
     check_can_proceed(args, &running, &preview, &branch).await?;
     keys::confirm_viewers(&run).await?;
     retirements.iter().for_each(Retirement::show);
@@ -141,8 +139,14 @@ async fn apply(args: &ApplyArgs, deployment: &Deployment) -> Result<Outcome> {
         run: &run,
         checked: &checked,
         environment: deployment.environment.clone(),
-        unfinished,
+        unfinished: unfinished.baselines,
+        moved: BTreeSet::new(),
     };
+    for (cluster, baseline) in &unfinished.preparations {
+        if let Verdict::Stopped(_, error) = Box::pin(progression.resume(cluster, baseline)).await? {
+            return Err(error);
+        }
+    }
     let mut applied = Vec::new();
     let mut stopped_at = None;
     for step in &steps {

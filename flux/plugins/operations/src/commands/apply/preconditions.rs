@@ -11,8 +11,7 @@ use inferadb_terminal::output::print_warning;
 use tokio::time::Instant;
 
 use super::baseline::Baseline;
-use super::health::{self, Health};
-use crate::clients::git::Branch;
+use super::health;
 use crate::clients::inventory::Cluster;
 use crate::clients::kubernetes::Kubernetes;
 use crate::database::hold;
@@ -55,12 +54,19 @@ pub(super) async fn check_holder(deployment: &Deployment, cluster: &Cluster) -> 
 }
 
 /// Fails if a cluster gets an image of the database's agent that does not exist.
-pub(super) async fn check_agents(deployment: &Deployment, clusters: &[&Cluster]) -> Result<()> {
-    let environment = &deployment.environment;
+pub(super) async fn check_agents(
+    deployment: &Deployment,
+    clusters: &[&Cluster],
+    preview: &Preview,
+) -> Result<()> {
     let mut changed = clusters.to_vec();
     changed.retain(|cluster| {
-        let mut changes = environment.changes(&cluster.region).into_iter();
-        environment.has_other_release(&cluster.region)
+        let regions = preview
+            .regions
+            .iter()
+            .filter(|it| it.cluster == cluster.name);
+        let mut changes = regions.flat_map(|region| &region.keys);
+        deployment.environment.has_other_release(&cluster.region)
             || changes
                 .any(|change| ["agent_repository", "components"].contains(&change.key().as_str()))
     });
@@ -182,16 +188,23 @@ pub(super) async fn check_destroyed(deployment: &Deployment, steps: &[Step]) -> 
     Ok(())
 }
 
+/// What earlier runs have left unchecked.
+#[derive(Default)]
+pub(super) struct Unfinished<'a> {
+    /// By cluster.
+    pub(super) baselines: BTreeMap<String, Baseline>,
+    /// The preparations that must pass their checks before an earlier region changes.
+    pub(super) preparations: Vec<(&'a Cluster, Baseline)>,
+}
+
 /// Returns the baselines that unfinished runs have left. Fails if another region would change while
 /// one may still be broken. The new baseline would treat that damage as normal, and the other
 /// region may be the last one that works.
-pub(super) async fn unfinished(
-    health: &Health<'_>,
-    clusters: &[&Cluster],
+pub(super) async fn unfinished<'a>(
+    clusters: &[&'a Cluster],
     preview: &Preview,
-    branch: &Branch,
-) -> Result<BTreeMap<String, Baseline>> {
-    let mut baselines = BTreeMap::new();
+) -> Result<Unfinished<'a>> {
+    let mut unfinished = Unfinished::default();
     for cluster in clusters {
         let ClusterFile {
             name,
@@ -210,19 +223,16 @@ pub(super) async fn unfinished(
         match health::unfinished(cluster).await {
             // All regions are prepared before the first one changes, so this order is normal.
             Ok(Some(baseline)) if follows_change && baseline.is_preparation => {
-                let verified = Box::pin(health.verify(cluster, &baseline, branch)).await;
-                verified.map_err(|error| {
-                    error
-                        .context(format!("after the change of {name}"))
-                        .next(next)
-                })?;
+                unfinished.preparations.push((cluster, baseline));
             }
             Ok(Some(_)) if follows_change => {
                 return Err(
                     Error::new(format!("an earlier apply has not finished in {name}")).next(next),
                 );
             }
-            Ok(baseline) => baselines.extend(baseline.map(|baseline| (name.clone(), baseline))),
+            Ok(baseline) => unfinished
+                .baselines
+                .extend(baseline.map(|baseline| (name.clone(), baseline))),
             Err(error) if regions().filter(is_other).any(RegionChanges::has_changes) => {
                 let next = format!(
                     "To change a region anyway, name the region: `flux inferadb apply \
@@ -233,5 +243,5 @@ pub(super) async fn unfinished(
             Err(error) => print_warning(&format!("cannot check {name}: {}", error.problem())),
         }
     }
-    Ok(baselines)
+    Ok(unfinished)
 }

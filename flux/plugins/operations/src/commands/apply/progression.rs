@@ -1,6 +1,6 @@
 //! Takes the steps of an approved plan. Their order comes from the crate `environment`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use std::time::SystemTime;
 
@@ -17,8 +17,8 @@ use super::overlap;
 use crate::clients::git::{Branch, Draft};
 use crate::clients::inventory::Cluster;
 use crate::clients::kubernetes::Kubernetes;
-use crate::deployment::preview::{self, Preview, RegionChanges, inputs_digest};
-use crate::deployment::{Deployment, Plans, RegionPlan, take_steps};
+use crate::deployment::preview::{self, Preview, RegionChanges, RootChanges, inputs_digest};
+use crate::deployment::{Deployment, Planned, Plans, Purpose, RegionPlan, take_steps};
 use crate::health::readiness::{self, Expected};
 use crate::output::progress;
 use crate::phases::{Checked, Run, delegation, flux, infrastructure};
@@ -38,6 +38,8 @@ pub(super) struct Progression<'a> {
     pub(super) environment: Environment,
     /// The baselines that earlier runs have left, by cluster.
     pub(super) unfinished: BTreeMap<String, Baseline>,
+    /// The clusters whose revision this run has moved. Their saved plans are stale.
+    pub(super) moved: BTreeSet<String>,
 }
 
 pub(super) enum Verdict<'a> {
@@ -157,7 +159,7 @@ impl<'a> Progression<'a> {
             .args
             .limit(changes.and_then(|it| it.terraform.as_ref()));
         let plan = (stage == Stage::Apply).then(|| self.take_plan(cluster));
-        let planned = match plan.flatten() {
+        let mut planned = match plan.flatten() {
             Some(RegionPlan::Ready(planned)) => Some(*planned),
             _ => None,
         };
@@ -178,11 +180,14 @@ impl<'a> Progression<'a> {
         let mut keys = changes.iter().flat_map(|it| &it.keys);
         let needs_preparation = runs_terraform
             || keys.any(|it| it.has_order(Order::PublicName) || it.has_order(Order::Hosts));
-        if let Some(baseline) = unfinished.take_if(|it| it.is_preparation && needs_preparation) {
-            let branch = self.deployment().fetch_branch().await?;
-            if let stopped @ Verdict::Stopped(..) = self.verify(cluster, &baseline, &branch).await {
-                return Ok(stopped);
-            }
+        if let Some(baseline) = unfinished.take_if(|it| it.is_preparation && needs_preparation)
+            && let stopped @ Verdict::Stopped(..) =
+                Box::pin(self.resume(cluster, &baseline)).await?
+        {
+            return Ok(stopped);
+        }
+        if self.moved.contains(&cluster.name) && planned.take().is_some() {
+            planned = Some(Box::pin(self.plan_again(cluster)).await?);
         }
         let baseline = match unfinished {
             Some(baseline) => baseline,
@@ -200,6 +205,41 @@ impl<'a> Progression<'a> {
         }
         let branch = Box::pin(self.deploy(step, cluster, stage)).await?;
         Ok(self.verify(cluster, &baseline, &branch).await)
+    }
+
+    /// Deploys and checks a preparation that an earlier run has committed.
+    pub(super) async fn resume(
+        &mut self,
+        cluster: &'a Cluster,
+        baseline: &Baseline,
+    ) -> Result<Verdict<'a>> {
+        let branch = self.deployment().fetch_branch().await?;
+        self.move_revision(cluster).await?;
+        Ok(self.verify(cluster, baseline, &branch).await)
+    }
+
+    async fn move_revision(&mut self, cluster: &Cluster) -> Result<()> {
+        self.moved.insert(cluster.name.clone());
+        Box::pin(self.deployment().move_revision(cluster)).await
+    }
+
+    /// Returns a new plan of a region, if it does no more than the approved one.
+    async fn plan_again(&self, cluster: &Cluster) -> Result<Planned> {
+        let deployment = self.deployment();
+        let step = progress::Step::start(format!("Planning {}", cluster.name));
+        let root = deployment.region_root(cluster)?;
+        let planned = Planned::new(root, Purpose::Apply, deployment.adoption(), &step).await?;
+        let approved = self.changes(cluster).and_then(|it| it.terraform.as_ref());
+        match RootChanges::of(&planned.plan).beyond(approved) {
+            Some(change) => {
+                let problem = format!(
+                    "the plan would now {} `{}` in another way",
+                    change.action, change.address
+                );
+                Err(Error::new(problem).next("Run the command again to see the new plan."))
+            }
+            None => Ok(planned),
+        }
     }
 
     async fn verify(
@@ -272,10 +312,17 @@ impl<'a> Progression<'a> {
                 format!("Finish the changes of {name}")
             }
         };
+        // Otherwise, the region's Terraform has already moved the revision.
+        let has_commit = self.environment.is_pending(&cluster.region);
         let branch = self.commit(step, cluster, message).await?;
         // Flux still reads the old repository, which does not have the commit.
         if !self.environment.overlap(&cluster.region).git_url.is_empty() {
             self.install_flux(cluster, &branch).await?;
+        }
+        if has_commit {
+            // Terraform reads the cluster's folder from the working tree.
+            deployment.check_pushed(&branch.commit).await?;
+            self.move_revision(cluster).await?;
         }
         Ok(branch)
     }

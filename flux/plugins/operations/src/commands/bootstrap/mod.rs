@@ -167,6 +167,7 @@ pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
     };
     let plans = Box::pin(infrastructure::plan(&run)).await?;
     Box::pin(databases::check_plans(&deployment, &plans.regions)).await?;
+    Box::pin(pending::check_plans(&plans.regions)).await?;
     let summary = Summary::new(&run, &checked, &plans).await?;
     if args.dry_run {
         args.output.print(&summary)?;

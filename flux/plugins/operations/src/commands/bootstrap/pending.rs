@@ -5,8 +5,10 @@ use inferadb_environment::settings::Order;
 use inferadb_terminal::error::{Error, Result};
 use inferadb_terminal::output::print_note;
 
+use crate::clients::inventory::Cluster;
 use crate::clients::process::blocking;
-use crate::deployment::Deployment;
+use crate::clients::terraform::Change;
+use crate::deployment::{Deployment, RegionPlan};
 use crate::phases::{Phase, Run, checks};
 
 /// Writes the pending changes into the folders of the clusters that do not exist yet, and returns
@@ -35,15 +37,10 @@ pub(super) async fn catch_up(run: &Run<'_>) -> Result<bool> {
             environment.start_over(&cluster.region);
             has_changed = true;
         } else if checks::running_flux(cluster).await.is_some() {
-            let problem = format!(
-                "{} runs, and the change of `{}` awaits `apply`",
-                cluster.name,
-                change.key()
-            );
-            return Err(Error::new(problem).next(format!(
-                "Nothing was changed. Run `flux inferadb apply {}`.",
-                cluster.environment
-            )));
+            return Err(awaits_apply(
+                cluster,
+                &format!("the change of `{}`", change.key()),
+            ));
         }
     }
     if !has_changed || run.options.dry_run {
@@ -53,6 +50,29 @@ pub(super) async fn catch_up(run: &Run<'_>) -> Result<bool> {
     let written = blocking(move || Ok(environment.write(&root)?)).await?;
     print_note(&format!("updated {}", written.join(", ")));
     Ok(true)
+}
+
+/// Fails if a plan gives new values to a cluster that Flux runs. `bootstrap` would start with the
+/// active region, and check nothing in between.
+pub(super) async fn check_plans(plans: &[(&Cluster, RegionPlan)]) -> Result<()> {
+    for (cluster, plan) in plans {
+        let mut changes = plan.plan().into_iter().flat_map(|plan| &plan.changes);
+        if changes.any(Change::deploys_keys) && checks::running_flux(cluster).await.is_some() {
+            return Err(awaits_apply(cluster, "a change of the environment's file"));
+        }
+    }
+    Ok(())
+}
+
+fn awaits_apply(cluster: &Cluster, change: &str) -> Error {
+    Error::new(format!(
+        "{} runs, and {change} awaits `apply`",
+        cluster.name
+    ))
+    .next(format!(
+        "Nothing was changed. Run `flux inferadb apply {}`.",
+        cluster.environment
+    ))
 }
 
 /// Says what is left, such as telling the other regions about a new one.

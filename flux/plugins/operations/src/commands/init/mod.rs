@@ -9,6 +9,7 @@ use std::path::Path;
 
 use clap::ValueEnum as _;
 use inferadb_environment::{Draft, Environment, Home, NewRegion, Profile, Release};
+use inferadb_fleet::repository::tree::Tree;
 use inferadb_terminal::PAGES;
 use inferadb_terminal::Status;
 use inferadb_terminal::error::{Error, Result};
@@ -125,8 +126,19 @@ async fn open(root: &Path, args: &InitArgs) -> Result<Draft> {
 /// Lets the regions that have no cluster follow the file at once. Flux reads a branch, so none runs
 /// from files that were never committed.
 pub(super) async fn start_over(root: &Path, draft: &mut Draft, is_forced: bool) -> Result<()> {
-    let copy = draft.clone();
-    let environment = blocking(move || Ok(copy.environment()?)).await?;
+    let (mut copy, folder) = (draft.clone(), root.to_owned());
+    let (copy, environment) = blocking(move || {
+        // A repository can be without a commit.
+        if let Ok(committed) =
+            Tree::from_parts_of_commit(&folder, "HEAD", &["environments", "flux/clusters"])
+        {
+            copy.start_from(committed);
+        }
+        let environment = copy.environment()?;
+        Ok((copy, environment))
+    })
+    .await?;
+    *draft = copy;
     let checkout = Checkout {
         root,
         branch: BRANCH,

@@ -54,7 +54,10 @@ fn next_steps(environment: &Environment, added: Option<&Region>) -> Vec<String> 
         let waiting = if environment.has_pending_changes() {
             format!(" The clusters change with `flux inferadb apply {name}`, after the merge.")
         } else {
-            String::new()
+            format!(
+                " After the merge, a running region changes with `terraform apply` in its root, or \
+                 with `flux inferadb apply {name}`."
+            )
         };
         return vec![format!("Next, run `flux inferadb plan {name}`.{waiting}")];
     };

@@ -232,8 +232,9 @@ impl<'a> Collector<'a> {
 }
 
 fn shareable(kind: Kind, object: &Object) -> Value {
-    let is_settings =
-        kind == kinds::CONFIG_MAP && object.qualified_name() == "flux-system/cluster-settings";
+    let is_settings = kind == kinds::CONFIG_MAP
+        && ["flux-system/cluster-settings", "flux-system/cluster-state"]
+            .contains(&&*object.qualified_name());
     if [kinds::SECRET, kinds::CONFIG_MAP].contains(&kind) && !is_settings {
         let keys: Vec<&String> = object.0["data"]
             .as_object()

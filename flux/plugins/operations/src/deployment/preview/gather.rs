@@ -1,10 +1,10 @@
 //! Builds a report from Terraform's plans, and from the repository before and after the change.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use inferadb_environment::terraform::{UNPREPARED_FILE, source_folders};
-use inferadb_environment::{Environment, EnvironmentError, Region, Release, Step};
+use inferadb_environment::terraform::{FLUX_FILE, UNPREPARED_FILE, source_folders};
+use inferadb_environment::{Environment, EnvironmentError, Region, Release, Running, Step};
 use inferadb_fleet::repository::tree::Tree;
 use inferadb_terminal::error::Result;
 use sha2::{Digest as _, Sha256};
@@ -51,37 +51,79 @@ pub(crate) async fn gather(request: &Request<'_>) -> Result<Preview> {
         branch: BRANCH,
     };
     checkout.download_files(base).await?;
-    let (folder, commit, desired) = (root.to_owned(), base.to_owned(), environment.clone());
+    let (before, rewinds) = deployed(request, base, &regions).await?;
+    let (desired, own) = (
+        environment.clone(),
+        Vec::from_iter(regions.iter().copied().cloned()),
+    );
     let is_local = |region: &&Region| environment.release(region).pinned().is_none();
     let has_local_database = environment.settings().has_database() && regions.iter().any(is_local);
     // The objects of a removed region go with its cluster, not through Flux.
     let mut steps = environment.steps(request.region);
     steps.retain(|step| !matches!(step, Step::Forget(_)));
     let only = request.region.map(str::to_owned);
-    let (before, at_merge, outdated, edits) = blocking(move || {
-        let before = Tree::from_parts_of_commit(&folder, &commit, &SETTINGS)
-            .map_err(EnvironmentError::from)?;
-        let outdated = Vec::from_iter(desired.outdated_at_merge(&before)?);
-        let at_merge = desired.changes_at_merge(&before)?;
+    let (base_tree, before) = (before.clone(), before.with_edits(&rewinds));
+    let (before, keys, at_merge, outdated, edits) = blocking(move || {
+        let outdated = Vec::from_iter(desired.outdated_at_merge(&base_tree)?);
+        let at_merge = desired.changes_at_merge(&base_tree)?;
+        let keys = own.iter().map(|it| desired.changes_since(&before, it));
+        let keys = keys.collect::<std::result::Result<Vec<_>, _>>()?;
         before.check_reads().map_err(EnvironmentError::from)?;
         if has_local_database {
             let after = desired.release_tree(&Release::Local)?;
             super::database_upgrade::check_local(&before, &after)?;
         }
         let edits = desired.edits_of(&steps, only.as_deref())?;
-        Ok((before, at_merge, outdated, edits))
+        Ok((before, keys, at_merge, outdated, edits))
     })
     .await?;
     (preview.at_merge, preview.outdated) = (at_merge, outdated);
+    for (region, keys) in preview.regions.iter_mut().zip(keys) {
+        region.keys = keys;
+    }
     preview.notes = notes::of(environment, &preview);
-    if !edits.is_empty() || !checkout.has_files_of(base).await? {
+    if !edits.is_empty() || !rewinds.is_empty() || !checkout.has_files_of(base).await? {
         let clusters: BTreeSet<_> = preview.regions.iter().map(|it| &it.cluster).collect();
-        preview.flux = Some(objects::compare(request, base, &edits, &clusters).await?);
+        preview.flux = Some(objects::compare(request, base, [&rewinds, &edits], &clusters).await?);
     }
     if environment.profile().is_on_cloud() {
         add_sizes(environment, &regions, before, &mut preview).await?;
     }
     Ok(preview)
+}
+
+/// Returns the files of `base`, and the edits that take them back to what the regions run. Only
+/// Terraform's state knows that.
+async fn deployed(
+    request: &Request<'_>,
+    base: &str,
+    regions: &[&Region],
+) -> Result<(Tree, BTreeMap<String, Option<String>>)> {
+    let checkout = Checkout {
+        root: request.root,
+        branch: BRANCH,
+    };
+    let mut running: Vec<(Region, Running)> = Vec::new();
+    for (cluster, plan) in request.plans.iter().flat_map(|plans| &plans.regions) {
+        let region = regions.iter().find(|region| region.name == cluster.region);
+        if let Some((region, current)) = region.zip(plan.plan().and_then(|it| it.running.clone())) {
+            checkout.download(&current.revision).await?;
+            checkout.download_files(&current.revision).await?;
+            running.push(((*region).clone(), current));
+        }
+    }
+    let (root, base) = (request.root.to_owned(), base.to_owned());
+    let environment = request.environment.clone();
+    blocking(move || {
+        let tree =
+            Tree::from_parts_of_commit(&root, &base, &SETTINGS).map_err(EnvironmentError::from)?;
+        let mut edits = BTreeMap::new();
+        for (region, current) in &running {
+            edits.extend(environment.rewind((&root, &tree), region, current)?);
+        }
+        Ok((tree, edits))
+    })
+    .await
 }
 
 fn changes_of(request: &Request<'_>, region: &Region) -> RegionChanges {
@@ -119,6 +161,7 @@ async fn input_paths(root: &Path, environment: &Environment) -> Result<Vec<Strin
         "terraform/modules".to_owned(),
         "terraform/talos".to_owned(),
         format!(":!*/{UNPREPARED_FILE}"),
+        format!(":(exclude,glob)terraform/environments/{name}/*/{FLUX_FILE}"),
         ":!*.lock.hcl".to_owned(),
         ":!*.md".to_owned(),
     ]);
@@ -135,7 +178,7 @@ async fn add_sizes(
     let name = environment.name().to_owned();
     let is_new = !before.has_file(&environment.file());
     let deployed = blocking(move || {
-        let deployed = Environment::from_tree(&before, &name)?.as_deployed()?;
+        let deployed = Environment::deployed_in(&before, &name)?;
         Ok((deployed.estimate()?, deployed.regions().to_vec()))
     });
     let (cost, deployed) = match deployed.await {

@@ -29,12 +29,12 @@ pub(super) fn of(environment: &Environment, preview: &Preview) -> Vec<String> {
     let is_tag = |change: &KeyChange| change.declaration() == Some(Change::AtMerge);
     if !preview.at_merge.iter().all(is_tag) {
         notes.push(
-            "This changes the deployed values, so Flux applies the change at the merge. Merge it \
+            "These clusters follow the branch, so Flux applies the change at the merge. Merge it \
              only if `apply` has pushed this branch, or if these regions have no cluster."
                 .to_owned(),
         );
     }
-    notes.extend(smaller_databases(environment));
+    notes.extend(smaller_databases(environment, preview));
     notes.extend(lost_access(environment.name(), &keys));
     notes.extend(removals(environment));
     if environment.settings().pages_nobody() {
@@ -56,10 +56,11 @@ pub(crate) fn outdated_branch(preview: &Preview) -> Option<String> {
 }
 
 /// Says what the data survives while a pool `database` shrinks.
-fn smaller_databases(environment: &Environment) -> impl Iterator<Item = String> {
+fn smaller_databases(environment: &Environment, preview: &Preview) -> impl Iterator<Item = String> {
     environment.regions().iter().filter_map(|region| {
-        let mut changes = environment.changes(&region.name).into_iter();
-        changes.find(KeyChange::shrinks_database)?;
+        let cluster = environment.cluster_name(region);
+        let changes = preview.regions.iter().find(|it| it.cluster == cluster)?;
+        changes.keys.iter().find(|it| it.shrinks_database())?;
         Some(format!(
             "The data of {} leaves the nodes before they go, and keeps its fault tolerance of {} \
              throughout. The database refuses unless the remaining volumes have room for the data.",

@@ -15,11 +15,11 @@ use crate::output::progress::Step;
 
 const TIMEOUT: Duration = Duration::from_mins(15);
 
-/// Compares `base` with the working tree after `edits`, which have the new text of each path.
+/// Compares `base` with the working tree, each after its `edits`, which have the new text of each path.
 pub(super) async fn compare(
     request: &Request<'_>,
     base: &str,
-    edits: &BTreeMap<String, Option<String>>,
+    edits: [&BTreeMap<String, Option<String>>; 2],
     clusters: &BTreeSet<&String>,
 ) -> Result<ObjectChanges> {
     let _step = Step::start("Comparing Flux' objects");

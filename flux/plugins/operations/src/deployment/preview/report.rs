@@ -89,7 +89,7 @@ impl Preview {
     pub(crate) fn has_changes(&self) -> bool {
         let has_changes = |region: &RegionChanges| {
             if self.is_offline {
-                region.has_commit
+                region.has_commit || !region.keys.is_empty()
             } else {
                 region.has_changes()
             }

@@ -1,5 +1,6 @@
 //! Terraform's part of a report.
 
+use inferadb_environment::terraform::FLUX_ADDRESS;
 use inferadb_terminal::error::{Error, Result};
 use provider_requests::Disruption;
 use serde::{Deserialize, Serialize};
@@ -79,6 +80,14 @@ impl RootChanges {
 
     pub(crate) fn is_empty(&self) -> bool {
         self.resources.is_empty()
+    }
+
+    /// Returns a change that an approval has not shown. The move of Flux' revision follows from the
+    /// approved files, also where a commit of `apply` has only just made it necessary.
+    pub(crate) fn beyond(&self, shown: Option<&Self>) -> Option<&ResourceChange> {
+        let is_shown = |change| shown.is_some_and(|shown| shown.resources.contains(change));
+        let mut changes = self.resources.iter();
+        changes.find(|change| change.address != FLUX_ADDRESS && !is_shown(change))
     }
 
     pub(crate) fn deletes(&self) -> bool {

@@ -93,7 +93,7 @@ impl<'a> Monitor<'a> {
                 let checkout = cluster.is_in_git().then_some(root);
                 let compare = revision::diagnose(checkout, &snapshot, end, &mut status);
                 secrets = tokio::join!(read, compare).0.unwrap_or_default();
-                pending::diagnose(root, cluster, end, &mut status).await;
+                pending::diagnose(root, (cluster, &snapshot), end, &mut status).await;
                 status.conclude();
             }
             Err(Unobserved::Credentials(error)) if error.kind() == ErrorKind::MissingCluster => {

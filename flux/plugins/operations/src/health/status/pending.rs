@@ -1,12 +1,13 @@
-//! Finds the changes that are merged, and that `apply` has not deployed.
+//! Finds the changes that are merged, and that no apply has deployed.
 
 use std::path::Path;
 
-use inferadb_environment::{KeyChange, merged_changes};
+use inferadb_environment::{KeyChange, RUNNING_VALUES, merged_changes};
 use inferadb_terminal::error::Result;
 use tokio::time::Instant;
 
 use super::model::ClusterStatus;
+use super::snapshot::Snapshot;
 use crate::clients::git::{BRANCH, Checkout};
 use crate::clients::inventory::Cluster;
 use crate::clients::process::blocking;
@@ -17,7 +18,7 @@ const SUBJECT: &str = "Pending change";
 /// Adds a warning for each key. It needs the head of the branch, which `revision` has looked up.
 pub(super) async fn diagnose(
     root: &Path,
-    cluster: &Cluster,
+    (cluster, snapshot): (&Cluster, &Snapshot),
     deadline: Instant,
     status: &mut ClusterStatus,
 ) {
@@ -26,7 +27,14 @@ pub(super) async fn diagnose(
         return;
     };
     let name = &cluster.environment;
-    match before(deadline, changes(root, cluster, head)).await {
+    let settings = snapshot.settings.iter().flatten().next();
+    let running = settings.and_then(|it| it.0["data"][RUNNING_VALUES].as_str());
+    match before(
+        deadline,
+        changes(root, cluster, head, running.map(str::to_owned)),
+    )
+    .await
+    {
         Ok(changes) => {
             for change in changes {
                 let cause = format!("{change} is merged, and awaits `flux inferadb apply {name}`");
@@ -37,13 +45,29 @@ pub(super) async fn diagnose(
     }
 }
 
-async fn changes(root: &Path, cluster: &Cluster, head: String) -> Result<Vec<KeyChange>> {
+async fn changes(
+    root: &Path,
+    cluster: &Cluster,
+    head: String,
+    running: Option<String>,
+) -> Result<Vec<KeyChange>> {
     let checkout = Checkout {
         root,
         branch: BRANCH,
     };
     checkout.download(&head).await?;
-    let (root, name) = (root.to_owned(), cluster.environment.clone());
-    let mut changes = blocking(move || Ok(merged_changes(&root, &head, &name)?)).await?;
-    Ok(changes.remove(&cluster.region).unwrap_or_default())
+    let (root, name, region) = (
+        root.to_owned(),
+        cluster.environment.clone(),
+        cluster.region.clone(),
+    );
+    blocking(move || {
+        Ok(merged_changes(
+            &root,
+            &head,
+            (&name, &region),
+            running.as_deref(),
+        )?)
+    })
+    .await
 }

@@ -14,6 +14,7 @@ use crate::clients::kubernetes::{Kind, Kubernetes, Object, kinds};
 use crate::database::{HealthReport, read_health};
 use crate::health::standby::{self, Readiness};
 use crate::output::duration::before;
+use crate::procedures;
 
 const LISTED: &[Kind] = &[
     kinds::NODE,
@@ -95,17 +96,11 @@ impl Snapshot {
         before(deadline, api.read("/version")).await?;
         let list = async |kind: &Kind| (kind.name, before(deadline, api.list(*kind, None)).await);
         let settings = async {
-            let read = |name| {
-                before(
-                    deadline,
-                    api.get(kinds::CONFIG_MAP, Some("flux-system"), name),
-                )
-            };
-            let settings = read(SETTINGS).await;
-            let role_settings = match cluster.role_config_map() {
-                SETTINGS => settings.clone(),
-                name => read(name).await,
-            };
+            let settings = api.get(kinds::CONFIG_MAP, Some("flux-system"), SETTINGS);
+            let (settings, role_settings) = tokio::join!(
+                before(deadline, settings),
+                before(deadline, procedures::role_settings(api))
+            );
             let standby = match &role_settings {
                 Ok(Some(settings)) if role(settings) == Ok(Role::Standby) => Some(
                     before(deadline, async {

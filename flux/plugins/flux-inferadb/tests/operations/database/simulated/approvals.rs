@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::world::{NYC1, PROMOTE, RESTORE, SFO1, World};
-use crate::database::cluster::SETTINGS;
+use crate::database::cluster::STATE;
 
 fn move_back(world: &World) {
     world.run("replicate production --yes").exits(0);
@@ -131,7 +131,7 @@ fn a_command_that_has_paused_does_not_undo_the_roles_of_a_later_one() {
     let world = World::replicating(2);
     let later = json!({ "metadata": { "annotations": { "inferadb.com/pinned-for": "later" } } });
     world.before("Activate", move || {
-        world.fork.clusters[SFO1].put(SETTINGS, &later);
+        world.fork.clusters[SFO1].put(STATE, &later);
     });
     world
         .run("failover production --to sfo1 --yes")
@@ -148,7 +148,7 @@ fn nor_does_it_unpin_them() {
     let world = World::replicating(2);
     let later = json!({ "metadata": { "annotations": { "inferadb.com/pinned-for": "later" } } });
     world.before("Acknowledge", move || {
-        world.fork.clusters[SFO1].put(SETTINGS, &later);
+        world.fork.clusters[SFO1].put(STATE, &later);
     });
     world
         .run("failover production --to sfo1 --yes")

@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::world::{LON1, NYC1, PROMOTE, SFO1, World};
-use crate::database::cluster::SETTINGS;
+use crate::database::cluster::STATE;
 
 const SWITCH: &str = "failover production --to sfo1 --yes";
 
@@ -21,7 +21,7 @@ fn roles(world: &World) -> Vec<(bool, bool)> {
 fn a_switch_pushes_one_commit_and_ignores_the_checkout() {
     let world = World::replicating(2);
     let workspace = &world.fork.workspace;
-    workspace.shell("echo '# draft' >>flux/clusters/prod-sfo1/role/settings.yaml && git add flux");
+    workspace.shell("echo '# draft' >>flux/clusters/prod-sfo1/state/role.yaml && git add flux");
     world
         .run(SWITCH)
         .exits(0)
@@ -302,7 +302,7 @@ fn what_is_not_understood_is_no_default() {
             .says("only a later release knows");
     }
     world.databases().sites[NYC1].set("format", "");
-    world.fork.clusters[SFO1].put(SETTINGS, &json!({ "data": { "DATABASE_ROLE": "Standby" } }));
+    world.fork.clusters[SFO1].put(STATE, &json!({ "data": { "DATABASE_ROLE": "Standby" } }));
     world
         .run_without_changes(SWITCH)
         .exits(2)

@@ -1,0 +1,8 @@
+# Generated from environments/staging.yaml by `flux inferadb init staging`. Do not edit.
+
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+- role.yaml
+patches:
+- path: image-tags.yaml
