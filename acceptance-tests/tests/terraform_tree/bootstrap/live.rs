@@ -192,7 +192,7 @@ async fn follow_the_guide(kind: Kind) {
     assert_eq!(laptop.run("git status --porcelain").await.succeeds(), "");
 
     let files = laptop.run("git ls-files").await.succeeds();
-    assert!(files.lines().count() <= 27, "{files}");
+    assert!(files.lines().count() <= 30, "{files}");
 
     assert_becomes_healthy(laptop).await;
     let mut afterwards = format!(

@@ -60,7 +60,8 @@ async fn a_root_takes_the_users_terraform() {
     write(&format!("{ROOT}/terraform.tfvars"), "").await;
     laptop.push().await;
     let output = laptop.run(PLAN).await.succeeds();
-    assert!(output.contains("module.dns.module.record"), "{output}");
+    // The region, the cluster, Flux' revision, and the record.
+    assert!(output.contains("create 4 resources"), "{output}");
     assert_eq!(laptop.run("git status --porcelain").await.succeeds(), "");
 
     // Another clone would plan something else.
@@ -104,7 +105,7 @@ async fn assert_plain_terraform_waits_for_flux(laptop: &Laptop) {
     };
     let refused = plan_with("b.example.com").await;
     assert!(
-        refused.code == Some(1) && refused.output.contains("must reach Flux"),
+        refused.code == Some(1) && refused.output.contains("steps outside of Terraform"),
         "{}",
         refused.output
     );

@@ -7,7 +7,7 @@ use std::path::Path;
 use inferadb_fleet::repository::tree::Tree;
 use serde_json::{Map, Value as Json};
 
-use crate::changes::{DeployedValues, KeyChange};
+use crate::changes::{self, DeployedValues, KeyChange};
 use crate::deployed::{self, applied_file};
 use crate::environment::{Environment, file_of};
 use crate::error::Result;
@@ -95,6 +95,17 @@ impl Environment {
             }
             _ => self.changes(&region.name),
         })
+    }
+
+    /// Returns why a region of `before` cannot get to the values of the file. `init` refuses that
+    /// too, but `--force` overrides it.
+    pub fn refusal_since(&self, before: &Tree, region: &Region) -> Result<Option<String>> {
+        let earlier = deployed::read_applied(before, self.name(), &self.values)?;
+        let earlier = earlier
+            .get(&region.name)
+            .filter(|_| self.syncs_revision_in(before, region));
+        let own = (self.name(), self.settings());
+        Ok(earlier.and_then(|it| changes::refusal(it, &self.values, &region.name, own)))
     }
 
     /// Returns whether the cluster's folder in a tree waits for Terraform.

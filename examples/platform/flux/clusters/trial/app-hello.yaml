@@ -95,7 +95,9 @@ kind: Kustomization
 metadata:
   name: platform-hello.e03c963b
   namespace: flux-system
-  annotations: { inferadb.com/wait: disabled, inferadb.com/external-host: hello.example.com }
+  annotations:
+    inferadb.com/wait: disabled
+    inferadb.com/external-host: hello.example.com
 spec:
   path: ./flux/infrastructure/host
   components:

@@ -54,6 +54,7 @@ pub(crate) fn files(environment: &Environment, region: &Region) -> Result<Files>
              clone that has the remote `origin`."
         )));
     }
+    crate::migration::check_release(&tree, environment.name(), &region.name)?;
     let cluster = ClusterFile::new(environment, region);
     let layers = Layers {
         environment,

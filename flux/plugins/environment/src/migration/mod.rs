@@ -77,6 +77,18 @@ pub(crate) fn of_release(release: &Tree) -> Result<u32> {
     })
 }
 
+/// Fails if this plugin cannot write a folder for a region's release.
+pub(crate) fn check_release(release: &Tree, environment: &str, region: &str) -> Result<()> {
+    let format = of_release(release)?;
+    if format >= FIRST_WITH_REVISION {
+        return Ok(());
+    }
+    Err(EnvironmentError::Usage(format!(
+        "{region} has a release of format {format}, whose files only its own plugin writes. Install \
+         that release, or run `flux inferadb upgrade {environment} --to RELEASE` for all regions."
+    )))
+}
+
 /// Returns the value of the key `format` in a file of that format.
 pub(crate) fn key_for(format: u32) -> Option<u32> {
     (format >= FIRST_WITH_KEY).then_some(format)

@@ -16,11 +16,12 @@ pub const FLUX_ADDRESS: &str = "inferadb_flux.this";
 /// The file with the resource. It follows the cluster's folder, so a commit of `apply` can change it.
 pub const FLUX_FILE: &str = "flux.tf";
 
-const HEADER: &str = r#"resource "inferadb_flux" "this""#;
+/// The start of the resource's block.
+pub const FLUX_HEADER: &str = r#"resource "inferadb_flux" "this""#;
 /// A new image tag deploys at the merge, and a checkout on Windows has the same values.
 const NOT_DEPLOYED: &str = r#""/\\r|(?m)^image_tags:.*\\n(  .*\\n)*/""#;
 
-/// Returns the content of [`FLUX_FILE`], unless the cluster's folder follows the branch.
+/// Returns the resource, unless the cluster's folder follows the branch.
 pub(super) fn resource(environment: &Environment, region: &Region) -> Option<Body> {
     let has_revision = if environment.has_other_release(&region.name) {
         environment.syncs_revision_in(&environment.tree, region)
@@ -59,11 +60,11 @@ pub(super) fn resource(environment: &Environment, region: &Region) -> Option<Bod
         .gap()
         .values(&source)
         .expression("values", &values.into_object());
-    Some(Body::new().block(HEADER, body))
+    Some(Body::new().block(FLUX_HEADER, body))
 }
 
 /// Returns the override with which a plan of the resource includes nothing else.
 pub fn flux_override(cluster_id: &str) -> String {
     let body = Body::of(&json!({ "cluster_id": cluster_id }));
-    Body::new().block(HEADER, body).into_text()
+    Body::new().block(FLUX_HEADER, body).into_text()
 }

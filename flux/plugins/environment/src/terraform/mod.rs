@@ -18,8 +18,8 @@ use std::collections::BTreeMap;
 
 pub use self::backend::{account_backend, account_state_copies, region_backend};
 pub use self::configs::{ResourceConfig, resource_configs};
-pub use self::flux::{FLUX_ADDRESS, FLUX_FILE, flux_override};
-pub use self::preparation::{PREPARES, UNPREPARED_FILE};
+pub use self::flux::{FLUX_ADDRESS, FLUX_FILE, FLUX_HEADER, flux_override};
+pub use self::preparation::PREPARES;
 pub use self::sources::{EXTENSIONS, configuration, source_folders};
 use crate::environment::Environment;
 use crate::hcl::Body;
@@ -49,12 +49,11 @@ pub fn files(environment: &Environment) -> BTreeMap<String, String> {
     }
     for region in environment.regions() {
         let folder = environment.region_folder(region);
-        if environment.is_pending(&region.name) {
-            let guard = preparation::guard(environment.name());
-            files.insert(format!("{folder}/{UNPREPARED_FILE}"), guard.into_text());
-        }
-        if let Some(resource) = flux::resource(environment, region) {
-            files.insert(format!("{folder}/{FLUX_FILE}"), resource.into_text());
+        let is_pending = environment.is_pending(&region.name);
+        let guard = is_pending.then(|| preparation::guard(environment.name()));
+        let blocks = flux::resource(environment, region).into_iter().chain(guard);
+        if let Some(body) = blocks.reduce(|first, second| first.gap().append(second)) {
+            files.insert(format!("{folder}/{FLUX_FILE}"), body.into_text());
         }
         roots.push((
             folder,

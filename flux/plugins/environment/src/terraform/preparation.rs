@@ -2,20 +2,17 @@
 //!
 //! A root follows the environment's file at once, while the cluster's folder waits for the steps of
 //! `apply`. For a new `dns_record`, plain Terraform would move the record to a name that no gateway
-//! serves. For a new secret, it would succeed and deploy nothing. So the root has a file that fails
-//! the plan, until the last commit of `apply` for the region has deleted that file.
+//! serves. For a new secret, it would succeed and deploy nothing. So the root has a variable that
+//! fails the plan, until the last commit of `apply` for the region has deleted that variable.
 
 use serde_json::json;
 
 use crate::hcl::Body;
 
-/// The file in a root whose region has a pending change.
-pub const UNPREPARED_FILE: &str = "unprepared.tf";
-
 /// The variable with which the plugin plans such a root.
 pub const PREPARES: &str = "plugin_prepares_flux";
 
-/// Returns the content of [`UNPREPARED_FILE`].
+/// Returns the variable, for the root of a region with a pending change.
 pub(super) fn guard(environment: &str) -> Body {
     let message = format!(
         "This change has steps outside of Terraform, such as storing a secret or serving a new name \

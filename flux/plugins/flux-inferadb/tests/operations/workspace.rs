@@ -27,7 +27,7 @@ pub(crate) const ACCEPT_BUGS: &str =
 pub(crate) const TERRAFORM: &str = r#"#!/bin/sh -e
 root=${PWD##*/}
 values=environments/production.applied/$root.yaml
-text() { sed '/^image_tags:/,/^$/{/^image_tags:/d;/^  /d}' | sed 's/[\\"]/\\&/g; s/$/\\n/' | tr -d '\n'; }
+text() { awk '/^[^ ]/ { skips = /^image_tags:/ } !skips' | sed 's/[\\"]/\\&/g; s/$/\\n/' | tr -d '\n'; }
 flux() {
   [ -e ~/$root.revision ] || return 0
   revision=$(cat ~/$root.revision) action=no-op

@@ -1,7 +1,7 @@
 //! The Terraform root modules of an environment.
 
 use inferadb_environment::Release;
-use inferadb_environment::terraform::{BACKEND_OVERRIDE, FLUX_FILE, region_backend};
+use inferadb_environment::terraform::{BACKEND_OVERRIDE, FLUX_FILE, FLUX_HEADER, region_backend};
 use inferadb_terminal::error::{Error, Result};
 
 use super::{Deployment, homes};
@@ -55,8 +55,10 @@ impl Deployment {
     /// Lets a cluster sync its folder as the working tree has it, and changes no other resource.
     /// Terraform does that, so that its state always says what Flux runs.
     pub(crate) async fn move_revision(&self, cluster: &Cluster) -> Result<()> {
-        let file = self.region_root(cluster)?.folder().join(FLUX_FILE);
-        if !tokio::fs::try_exists(file).await.unwrap_or(true) {
+        let root = self.region_root(cluster)?;
+        let file = tokio::fs::read_to_string(root.folder().join(FLUX_FILE)).await;
+        // The cluster of an earlier release follows the branch.
+        if !file.is_ok_and(|text| text.contains(FLUX_HEADER)) {
             return Ok(());
         }
         let step = Step::start(format!("Moving the revision of {}", cluster.name));

@@ -94,9 +94,43 @@ fn a_default_and_the_deployed_value_are_always_accepted() {
          --with monitoring --set regions.fra1.disk_encryption=false \
          --set regions.fra1.control_plane.disk_size=50",
     );
+    user.repo.commit();
+    // No cluster can have got what was never committed.
+    let before = user.files();
     for size in ["6400Gi", "64Gi"] {
         user.init(&format!("qa --set database.volume_size={size}"));
-        user.repo.commit();
+    }
+    assert_eq!(user.files(), before);
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn only_a_change_with_further_steps_keeps_plain_terraform_away() {
+    let user = running();
+    let root = "terraform/environments/qa/fra1/flux.tf";
+    for (option, needs_plugin) in [
+        ("--set replicas.dashboard=7", false),
+        ("--set regions.fra1.worker_pools.database.count=12", false),
+        ("--set apps.shop.hosts=[shop.example.com]", false),
+        ("--set backup.restorable_days=7", false),
+        ("--set apps.shop.hosts=[shop.example.org]", true),
+        (
+            "--set backup.restorable_days=60 --set backup.noncurrent_days=60",
+            true,
+        ),
+        ("--set alerts.webhook=true", true),
+        ("--set dns_record=authz", true),
+        (
+            "--set replicas.dashboard=7 --image-repository ghcr.io/other",
+            true,
+        ),
+    ] {
+        user.init(&format!("qa {option}"));
+        let is_refused = user.read(root).contains("steps outside of Terraform");
+        let is_pending = user.environment().has_pending_changes();
+        assert_eq!([is_refused, is_pending], [needs_plugin; 2], "{option}");
+        user.repo.git(&["add", "--all"]);
+        user.repo.git(&["reset", "--quiet", "--hard"]);
     }
 }
 
@@ -112,12 +146,9 @@ fn force_only_concerns_the_regions_with_a_refusal() {
     assert!(error.to_string().contains("`--force`"), "{error}");
     user.init("qa --force --set replicas.dashboard=7");
     assert_eq!(user.settings("qa-dub1")["DASHBOARD_REPLICAS"], "7");
-    assert_eq!(user.settings("qa-fra1")["DASHBOARD_REPLICAS"], "2");
-    let report = user.run("plan qa dub1 --offline --base HEAD").out;
-    assert!(
-        report.contains("Flux applies the change at the merge"),
-        "{report}"
-    );
+    let report = user.run("plan qa --offline --base HEAD").out;
+    let warns = |region| report.contains(&format!("only if {region} never got the earlier value"));
+    assert_eq!(["dub1", "fra1"].map(warns), [true, false], "{report}");
 
     user.repo.remove("environments/qa.applied/fra1.yaml");
     user.refuses("qa --force", "Restore it from Git's history");
@@ -127,10 +158,9 @@ fn force_only_concerns_the_regions_with_a_refusal() {
 #[ignore = "needs kustomize"]
 fn image_tags_deploy_at_the_merge_unless_their_repository_is_pending() {
     let user = running();
-    user.init("qa --image-tag engine=v2 --set replicas.dashboard=7");
+    user.init("qa --image-tag engine=v2 --set alerts.webhook=true");
     let tag = || user.settings("qa-dub1")["ENGINE_TAG"].take();
     assert_eq!(tag(), "v2");
-    assert_eq!(user.settings("qa-dub1")["DASHBOARD_REPLICAS"], "2");
     user.init("qa --image-tag engine=v3 --image-repository ghcr.io/other");
     assert_eq!(tag(), "v2");
 }
@@ -155,8 +185,6 @@ fn the_report_needs_no_credentials_and_shows_keys_nodes_objects_access_and_cost(
         assert!(objects.contains(text), "{text}: {objects}");
     }
 
-    // After the merge, it still compares with what is deployed.
-    user.repo.commit();
     let report = user.succeeds("plan qa fra1 --offline --base HEAD --output json");
     let report: Value = serde_json::from_str(&report).unwrap();
     assert_eq!(report["regions"][0]["keys"].as_array().unwrap().len(), 3);
@@ -247,8 +275,8 @@ fn a_new_domain_comes_before_the_hosts_and_regions_that_need_it() {
 #[ignore = "needs kustomize"]
 fn diff_names_the_keys_that_await_apply() {
     let user = User::with("trial");
-    let note = "leaves out the changes of `allowed_client_cidrs`, which await `apply`";
-    user.init("qa --allowed-client-cidrs 203.0.113.8/32");
+    let note = "leaves out the changes of `private_registry`, which await `apply`";
+    user.init("qa --set private_registry=true");
     let ran = user.run("diff HEAD --releases never");
     assert!(ran.err.contains(note), "{ran:?}");
     user.deploy();

@@ -50,7 +50,11 @@ fn selected_in(root: &Path) -> Vec<String> {
             };
             let components = texts(&object["spec"]["components"]);
             let names = components.into_iter().chain(["."]);
-            folders.extend(names.map(|name| join("", &format!("{path}/{name}")).unwrap()));
+            let paths = names.map(|name| join("", &format!("{path}/{name}")).unwrap());
+            let with_roles = |path: String| {
+                ["active", "standby"].map(|role| path.replace("${DATABASE_ROLE}", role))
+            };
+            folders.extend(paths.flat_map(with_roles));
         }
     }
     folders

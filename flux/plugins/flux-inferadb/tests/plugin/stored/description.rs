@@ -57,7 +57,11 @@ impl Description {
         if layer.starts_with("app-") {
             add(&mut self.app_objects, layer, &object.to_string());
         }
-        let name = text(&object["metadata"]["name"]);
+        // The layers read both ConfigMaps, so a variable can move from one to the other.
+        let name = match text(&object["metadata"]["name"]) {
+            "cluster-state" => "cluster-settings",
+            name => name,
+        };
         let variables = match name {
             "cluster-settings" => &object["data"],
             _ => &object["spec"]["postBuild"]["substitute"],

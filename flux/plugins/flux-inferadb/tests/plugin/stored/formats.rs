@@ -40,7 +40,7 @@ fn fail_over(checkout: &Checkout, region: &str) {
 }
 
 /// Installs a release that looks like one of format 1 or 2, and returns its commit.
-fn install_release_of(checkout: &Checkout, format: u32) -> String {
+fn install_release_of(checkout: &Checkout, format: usize) -> String {
     let product = &checkout.user.product;
     product.git(&["rm", "--quiet", "--ignore-unmatch", RELEASE_FORMAT]);
     if format == 1 {
@@ -76,7 +76,11 @@ fn an_upgrade_writes_the_old_defaults_and_names_the_other_steps() {
     // The plugin of the region's release still reads these files.
     for (path, text) in &before {
         if path.starts_with("flux/") || path.starts_with("environments/") && *path != file {
-            assert_eq!(after[path], *text, "{path}");
+            let values = |text: &str| -> String {
+                let lines = text.split_inclusive('\n');
+                lines.filter(|line| !line.starts_with('#')).collect()
+            };
+            assert_eq!(values(&after[path]), values(text), "{path}");
         }
     }
     let environment = Environment::open(checkout.user.repo.path(), "production").unwrap();
@@ -117,6 +121,9 @@ fn going_back_is_refused_for_a_key_that_the_release_does_not_know() {
     let checkout = Checkout::of(1, PRODUCTION);
     checkout.upgrade();
     let line = format!("upgrade ENV --to {}", install_release_of(&checkout, 2));
+    assert_refuses(&checkout, &line, "only reads format 2");
+    let format = format!("format: {}", current_format());
+    checkout.user.edit(&checkout.file(), &format, "format: 4");
     assert_refuses(&checkout, &line, "`apps.shop.quota.container_memory_gib`");
 }
 
@@ -130,15 +137,6 @@ fn an_upgrade_accepts_the_risks_that_the_environment_already_takes() {
         json!(["pages-nobody", "shared-database"])
     );
     assert_eq!(values["accepted_bugs"].as_array().unwrap().len(), 2);
-
-    checkout.user.product.write(RELEASE_FORMAT, "3\n");
-    checkout.user.product.commit();
-    checkout.run(&format!("upgrade ENV --to {}", checkout.install()));
-    let values = checkout.values();
-    assert_eq!(
-        [&values["format"], &values["accepted_risks"]],
-        [&json!(3), &Value::Null]
-    );
 }
 
 #[test]
@@ -213,7 +211,7 @@ fn a_failover_works_before_and_between_the_applies() {
 }
 
 #[test]
-fn the_file_has_a_format_that_each_of_its_releases_reads() {
+fn no_region_goes_back_to_a_release_whose_folder_follows_the_branch() {
     let checkout = Checkout::of(2, INFERADB);
     checkout.upgrade();
     for region in checkout.deployed_regions() {
@@ -224,33 +222,33 @@ fn the_file_has_a_format_that_each_of_its_releases_reads() {
         || [checkout.values(), checkout.user.yaml(ROLES)].map(|mut file| file["format"].take());
     assert_eq!(formats(), [current_format(); 2]);
 
-    let today = checkout.install();
-    let earlier = install_release_of(&checkout, 2);
-    checkout.run(&format!("upgrade ENV --to {earlier}"));
-    assert_eq!(checkout.values()["release"]["commit"], earlier);
-    assert_eq!(formats(), [Value::Null, Value::Null]);
-    checkout.run(&format!("upgrade ENV sfo1 --to {today}"));
-    assert_eq!(
-        checkout.values()["regions"]["sfo1"]["release"]["commit"],
-        today
-    );
-    assert_eq!(formats(), [Value::Null, Value::Null]);
-
-    let first = install_release_of(&checkout, 1);
-    let back = format!("upgrade ENV --to {first}");
-    assert_refuses(&checkout, &back, "only reads format 1");
+    for format in [2, 1] {
+        let earlier = install_release_of(&checkout, format);
+        for regions in ["ENV", "ENV sfo1"] {
+            let back = format!("upgrade {regions} --to {earlier}");
+            assert_refuses(&checkout, &back, &format!("only reads format {format}"));
+        }
+    }
 }
 
 #[test]
-fn regions_leave_format_1_together() {
-    let checkout = Checkout::of(1, INFERADB);
-    let today = checkout.install();
-    let frozen = checkout.values()["release"]["commit"].take();
-    let first = install_release_of(&checkout, 1);
-    let file = checkout.file();
-    checkout.user.edit(&file, frozen.as_str().unwrap(), &first);
-    let one = format!("upgrade ENV sfo1 --to {today}");
-    assert_refuses(&checkout, &one, "can only leave format 1 together");
+fn regions_leave_an_earlier_format_together() {
+    for format in [1, 2] {
+        let checkout = Checkout::of(format, INFERADB);
+        let today = checkout.install();
+        let frozen = checkout.values()["release"]["commit"].take();
+        let earlier = install_release_of(&checkout, format);
+        let file = checkout.file();
+        checkout
+            .user
+            .edit(&file, frozen.as_str().unwrap(), &earlier);
+        let one = format!("upgrade ENV sfo1 --to {today}");
+        assert_refuses(
+            &checkout,
+            &one,
+            &format!("can only leave format {format} together"),
+        );
+    }
 }
 
 #[test]

@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use inferadb_environment::terraform::{FLUX_FILE, UNPREPARED_FILE, source_folders};
+use inferadb_environment::terraform::{FLUX_FILE, source_folders};
 use inferadb_environment::{Environment, EnvironmentError, Region, Release, Running, Step};
 use inferadb_fleet::repository::tree::Tree;
-use inferadb_terminal::error::Result;
+use inferadb_terminal::error::{Error, Result};
 use sha2::{Digest as _, Sha256};
 
 use super::report::{Cost, NodeChange, Preview, RegionChanges};
@@ -16,6 +16,7 @@ use super::text::budget_warning;
 use super::{notes, objects};
 use crate::clients::git::{BRANCH, Checkout, Draft};
 use crate::clients::process::blocking;
+use crate::clients::terraform::Plan;
 
 /// The folders from which an environment and its cost follow.
 const SETTINGS: [&str; 4] = ["environments", "flux", "patches", "terraform"];
@@ -66,8 +67,13 @@ pub(crate) async fn gather(request: &Request<'_>) -> Result<Preview> {
     let (before, keys, at_merge, outdated, edits) = blocking(move || {
         let outdated = Vec::from_iter(desired.outdated_at_merge(&base_tree)?);
         let at_merge = desired.changes_at_merge(&base_tree)?;
-        let keys = own.iter().map(|it| desired.changes_since(&before, it));
-        let keys = keys.collect::<std::result::Result<Vec<_>, _>>()?;
+        let mut keys = Vec::new();
+        for region in &own {
+            keys.push((
+                desired.changes_since(&before, region)?,
+                desired.refusal_since(&before, region)?,
+            ));
+        }
         before.check_reads().map_err(EnvironmentError::from)?;
         if has_local_database {
             let after = desired.release_tree(&Release::Local)?;
@@ -78,10 +84,21 @@ pub(crate) async fn gather(request: &Request<'_>) -> Result<Preview> {
     })
     .await?;
     (preview.at_merge, preview.outdated) = (at_merge, outdated);
-    for (region, keys) in preview.regions.iter_mut().zip(keys) {
-        region.keys = keys;
+    let mut forced = Vec::new();
+    for ((region, changes), (keys, refusal)) in regions.iter().zip(&mut preview.regions).zip(keys) {
+        changes.keys = keys;
+        match refusal {
+            Some(refusal) if running_in(request, region).is_some() => {
+                return Err(Error::new(refusal));
+            }
+            Some(refusal) => forced.push(format!(
+                "{refusal} Merge it only if {} never got the earlier value.",
+                region.name
+            )),
+            None => {}
+        }
     }
-    preview.notes = notes::of(environment, &preview);
+    preview.notes = [notes::of(environment, &preview), forced].concat();
     if !edits.is_empty() || !rewinds.is_empty() || !checkout.has_files_of(base).await? {
         let clusters: BTreeSet<_> = preview.regions.iter().map(|it| &it.cluster).collect();
         preview.flux = Some(objects::compare(request, base, [&rewinds, &edits], &clusters).await?);
@@ -104,12 +121,11 @@ async fn deployed(
         branch: BRANCH,
     };
     let mut running: Vec<(Region, Running)> = Vec::new();
-    for (cluster, plan) in request.plans.iter().flat_map(|plans| &plans.regions) {
-        let region = regions.iter().find(|region| region.name == cluster.region);
-        if let Some((region, current)) = region.zip(plan.plan().and_then(|it| it.running.clone())) {
+    for &region in regions {
+        if let Some(current) = running_in(request, region) {
             checkout.download(&current.revision).await?;
             checkout.download_files(&current.revision).await?;
-            running.push(((*region).clone(), current));
+            running.push((region.clone(), current.clone()));
         }
     }
     let (root, base) = (request.root.to_owned(), base.to_owned());
@@ -126,15 +142,23 @@ async fn deployed(
     .await
 }
 
+fn plan_of<'a>(request: &Request<'a>, region: &Region) -> Option<&'a Plan> {
+    let mut plans = request.plans?.regions.iter();
+    let (_, plan) = plans.find(|(cluster, _)| cluster.region == region.name)?;
+    plan.plan()
+}
+
+fn running_in<'a>(request: &Request<'a>, region: &Region) -> Option<&'a Running> {
+    plan_of(request, region)?.running.as_ref()
+}
+
 fn changes_of(request: &Request<'_>, region: &Region) -> RegionChanges {
     let environment = request.environment;
-    let mut plans = request.plans.iter().flat_map(|plans| &plans.regions);
-    let plan = plans.find(|(cluster, _)| cluster.region == region.name);
     let reaches_flux = request.base.is_some();
     RegionChanges {
         cluster: environment.cluster_name(region),
         is_standby: region.name != environment.active_region(),
-        terraform: plan.and_then(|(_, plan)| plan.plan()).map(RootChanges::of),
+        terraform: plan_of(request, region).map(RootChanges::of),
         keys: environment.changes(&region.name),
         has_commit: reaches_flux && environment.is_pending(&region.name),
         nodes: None,
@@ -160,7 +184,6 @@ async fn input_paths(root: &Path, environment: &Environment) -> Result<Vec<Strin
         format!("patches/{name}"),
         "terraform/modules".to_owned(),
         "terraform/talos".to_owned(),
-        format!(":!*/{UNPREPARED_FILE}"),
         format!(":(exclude,glob)terraform/environments/{name}/*/{FLUX_FILE}"),
         ":!*.lock.hcl".to_owned(),
         ":!*.md".to_owned(),

@@ -38,11 +38,9 @@ fn a_switch_pushes_one_commit_and_ignores_the_checkout() {
         "active_region: sfo1",
         "# It verified these images as a standby, and starts them without the registry.",
         &format!("held_images: [{}]", images.join(", ")),
-        "- standby",
         r#"DATABASE_ROLE: "standby""#,
         dns,
         &format!(r#"HELD_IMAGES: "{}""#, images.join(",")),
-        "- active",
         r#"DATABASE_ROLE: "active""#,
         dns,
     ];
