@@ -8,7 +8,7 @@ metadata:
   namespace: flux-system
   annotations:
     kustomize.toolkit.fluxcd.io/prune: disabled # pruning it would delete everything it applies
-  labels: { inferadb.com/has-variables: "true" }
+  labels: { inferadb.com/has-role: "true" }
 spec:
   path: ./flux/inferadb/production
   components:

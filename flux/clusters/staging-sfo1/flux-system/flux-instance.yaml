@@ -140,7 +140,7 @@ spec:
                     kustomize.toolkit.fluxcd.io/substitute: disabled
                   name: any
               target:
-                labelSelector: '!inferadb.com/has-variables'
+                labelSelector: '!inferadb.com/has-role,!inferadb.com/follower'
         target:
           kind: Kustomization
           name: flux-system

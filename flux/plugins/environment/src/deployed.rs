@@ -127,7 +127,8 @@ pub(crate) fn deployed_text(tree: &Tree, name: &str) -> Result<String> {
     let roles: Option<Roles> = read(tree, &roles_file(name), false)?;
     let mut regions = read_applied(tree, name, &Json::Null)?;
     let current = roles.and_then(|roles| regions.remove(&roles.active_region));
-    let undeployed = || EnvironmentError::Usage(format!("{name} has no deployed values"));
+    let undeployed =
+        || EnvironmentError::Usage(format!("no region of {name} has stored its values"));
     Ok(DeployedValues::new(&user_patches::without(
         &current.ok_or_else(undeployed)?.values,
     ))

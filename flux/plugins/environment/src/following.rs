@@ -12,10 +12,12 @@ use crate::cluster_file::ClusterFile;
 use crate::deployed::{Deployed, applied_folder};
 use crate::environment::Environment;
 use crate::settings::{Change, Order, Region};
+use crate::user_patches;
 
 impl Environment {
     /// Gives all regions the values of the file, unless that is refused or needs the plugin.
-    pub(crate) fn followed(mut self) -> Self {
+    #[must_use]
+    pub fn followed(mut self) -> Self {
         if self.has_pending_changes() && !self.needs_plugin() && self.check_changes().is_ok() {
             for step in self.steps(None) {
                 self.take(&step, None, None);
@@ -41,17 +43,20 @@ impl Environment {
         let is_terraforms =
             |step: &Step| matches!(step, Step::ApplyAccount | Step::Change(_, Stage::Apply));
         let has_step = |region: &Region| {
-            self.changes(&region.name).iter().any(has_step) || self.changes_home(region)
+            !self.overlap(&region.name).is_empty()
+                || self.changes(&region.name).iter().any(has_step)
+                || self.changes_home(region)
         };
         !self.steps(None).iter().all(is_terraforms) || self.permanent_regions().any(has_step)
     }
 
-    /// Returns whether a region's apps get or lose a DNS record or a bucket's key that no root has.
+    /// Returns whether a DNS record, a bucket's key or a bucket's retention changes that no root has.
     fn changes_home(&self, region: &Region) -> bool {
         let outside = |environment: &Self| -> Option<Vec<Json>> {
             let cluster = ClusterFile::new(environment, environment.region(&region.name).ok()?);
             let has_root = environment.account_folder().is_some();
-            let mut all = Vec::new();
+            let retention = &environment.values["observability_retention_days"];
+            let mut all = Vec::from_iter((!has_root).then(|| retention.clone()));
             for mut app in cluster.apps.into_values() {
                 let settings = environment.settings();
                 app.hosts
@@ -71,7 +76,12 @@ impl Environment {
 fn has_step(change: &KeyChange) -> bool {
     match change.declaration() {
         Some(Change::Ordered(Order::Nodes | Order::Snapshots | Order::Hosts)) => false,
-        Some(Change::Ordered(_)) | None => true,
+        Some(Change::Ordered(_)) => true,
+        // Only the patches have no declaration, and the keys of another release.
+        None => change
+            .path
+            .first()
+            .is_none_or(|key| key != user_patches::KEY),
         // `apply` records until when the shorter retention has deleted backups.
         _ if change.key() == "backup.restorable_days" => {
             change.before.as_u64() < change.after.as_u64()

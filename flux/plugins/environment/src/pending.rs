@@ -333,7 +333,7 @@ impl Environment {
         }
         self.with_values(&values).map_err(|why| {
             EnvironmentError::Usage(format!(
-                "this release cannot read the deployed values: {why}"
+                "this release cannot read the regions' values: {why}"
             ))
         })
     }

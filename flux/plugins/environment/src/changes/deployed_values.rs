@@ -44,6 +44,10 @@ pub struct Overlap {
     /// Hosts that will replace others, by app. They get their listeners and certificates first.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub hosts: BTreeMap<String, BTreeSet<String>>,
+    /// Whether Flux has stopped using what Terraform has yet to remove. The rest of such a change
+    /// must not look like one that needs no step.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub awaits_terraform: bool,
 }
 
 /// What `apply` knows at a step, and a plan does not.
@@ -219,6 +223,7 @@ impl DeployedValues {
                 yaml_edit::set_in(&mut next.values, &path, &change.after);
             }
         }
+        next.overlap.awaits_terraform |= next.values != self.values;
         next
     }
 
@@ -265,6 +270,7 @@ impl DeployedValues {
             next.values = desired.clone();
         }
         next.overlap.hosts.clear();
+        next.overlap.awaits_terraform = false;
         for (key, others) in next.overlap.by_key() {
             others.extend(text_of(&self.values, key));
             others.retain(|other| Some(other) != text_of(desired, key).as_ref());

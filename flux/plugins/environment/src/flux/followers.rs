@@ -7,7 +7,7 @@
 use inferadb_go_compat::yaml;
 use serde_json::{Value as Json, json};
 
-use super::kustomization::{Kustomization, Patches};
+use super::kustomization::{Kustomization, Patches, Variables};
 use crate::environment::Environment;
 use crate::settings::{App, Follows, Region};
 
@@ -51,7 +51,7 @@ pub(super) fn connect(
         "newTag": format!("${{{variable}_TAG:=none}}"),
     }]);
     own.spec.push(("images", images));
-    own.has_variables = true;
+    own.variables.get_or_insert(Variables::Tag);
 }
 
 /// Returns the entries of the root's `substituteFrom` that have the tags.

@@ -9,8 +9,25 @@ use crate::error::Result;
 use crate::yaml_edit;
 
 pub(super) const TEMPLATES: &str = "flux/templates";
-/// The label of the only objects in which the root Kustomization substitutes variables.
-pub(super) const HAS_VARIABLES: &str = "inferadb.com/has-variables";
+
+/// Why the root Kustomization substitutes variables in an object. It leaves all others alone.
+///
+/// Each reason has its own label, because the root of format 4 applies a new folder once. It must
+/// give a follower its tag, and would fail for a role that it does not know.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Variables {
+    Role,
+    Tag,
+}
+
+impl Variables {
+    pub(super) const fn label(self) -> &'static str {
+        match self {
+            Self::Role => "inferadb.com/has-role",
+            Self::Tag => "inferadb.com/follower",
+        }
+    }
+}
 
 #[derive(Default)]
 pub(super) struct Kustomization {
@@ -26,8 +43,7 @@ pub(super) struct Kustomization {
     /// Values for other places, each with its path of keys.
     pub(super) values: Vec<(&'static [&'static str], Json)>,
     pub(super) patches: Vec<Patches>,
-    /// Whether the root substitutes in it.
-    pub(super) has_variables: bool,
+    pub(super) variables: Option<Variables>,
 }
 
 /// Items of `spec.patches`, below a comment that says where they come from.
@@ -66,8 +82,8 @@ impl Kustomization {
         for (path, value) in &self.values {
             text = yaml_edit::set(&file, &text, path, value)?;
         }
-        if self.has_variables {
-            let label = ["metadata", "labels", HAS_VARIABLES];
+        if let Some(variables) = self.variables {
+            let label = ["metadata", "labels", variables.label()];
             text = yaml_edit::set(&file, &text, &label, &json!("true"))?;
         }
         let patches = self.patches.iter().filter(|it| !it.items.is_empty());

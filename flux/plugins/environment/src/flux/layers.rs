@@ -107,7 +107,7 @@ impl Layers<'_> {
         let of_user = patches::of_user(self.environment, &layer.name)?;
         layer.patches.extend(of_user);
         // The variables of a patch are for the layer itself, and must survive the root.
-        if layer.has_variables {
+        if layer.variables.is_some() {
             let items = layer.patches.iter_mut().flat_map(|it| &mut it.items);
             for item in items {
                 *item = escape(item);

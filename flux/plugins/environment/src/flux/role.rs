@@ -7,7 +7,7 @@ use std::str::FromStr;
 use inferadb_terminal::error::Error;
 use serde::Serialize;
 
-use super::kustomization::Kustomization;
+use super::kustomization::{Kustomization, Variables};
 use crate::cluster_file::ClusterFile;
 use crate::deployed::Roles;
 
@@ -76,7 +76,9 @@ impl RoleText {
 
     /// Lets the root substitute in a Kustomization that has this text.
     pub(super) const fn mark(self, kustomization: &mut Kustomization) {
-        kustomization.has_variables |= matches!(self, Self::Variable);
+        if matches!(self, Self::Variable) {
+            kustomization.variables = Some(Variables::Role);
+        }
     }
 }
 

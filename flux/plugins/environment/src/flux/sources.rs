@@ -10,7 +10,7 @@ use inferadb_go_compat::yaml;
 use serde_json::{Value as Json, json};
 
 use super::followers;
-use super::kustomization::HAS_VARIABLES;
+use super::kustomization::Variables;
 use crate::cluster_file::ClusterFile;
 use crate::environment::Environment;
 use crate::error::Result;
@@ -155,7 +155,7 @@ fn substitution(sources: &[Json]) -> Json {
     let annotations = json!({ "kustomize.toolkit.fluxcd.io/substitute": "disabled" });
     let metadata = json!({ "name": "any", "annotations": annotations });
     let others = json!({
-        "target": { "labelSelector": format!("!{HAS_VARIABLES}") },
+        "target": { "labelSelector": format!("!{},!{}", Variables::Role.label(), Variables::Tag.label()) },
         "patch": yaml::emit(&json!({ "apiVersion": "v1", "kind": "Any", "metadata": metadata })),
     });
     let post_build = json!({ "substituteStrategy": "Always", "substituteFrom": sources });

@@ -46,7 +46,7 @@ pub struct UpgradeArgs {
     /// Region that gets the release [default: all]
     #[arg(value_name = "REGION")]
     region: Option<String>,
-    /// Version or commit of an installed release. An earlier release is allowed
+    /// Version or commit of an installed release. An earlier release must read the format of your files
     #[arg(long, value_name = "RELEASE")]
     to: String,
     #[command(flatten)]

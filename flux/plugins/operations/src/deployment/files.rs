@@ -37,6 +37,7 @@ pub(crate) fn take_steps(
         for step in &steps {
             environment.take(step, only.as_deref(), observed.as_ref());
         }
-        Ok(environment.write(root)?)
+        // The other regions may have only changes left that need no step.
+        Ok(environment.followed().write(root)?)
     }
 }

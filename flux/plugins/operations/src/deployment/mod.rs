@@ -72,7 +72,7 @@ impl Deployment {
             open_generated(root, name).or_else(|error| {
                 let deployed = Environment::open_deployed(root, name).map_err(|_| error.clone())?;
                 print_warning(&format!(
-                    "{}. The command continues with the deployed values.",
+                    "{}. The command continues with the active region's values.",
                     error.problem().trim_end_matches('.')
                 ));
                 Ok(deployed)

@@ -78,15 +78,14 @@ fn pinned_for(settings: &Object) -> &str {
 }
 
 /// Returns the ConfigMap with a cluster's role. Up to format 4, that is `cluster-settings`. The
-/// cluster decides, because the checkout can be ahead of it.
+/// cluster decides, because the checkout can be ahead of it. A pin from before the upgrade must still
+/// end, or Flux would never update `cluster-settings` again.
 pub(crate) async fn role_settings(api: &Kubernetes) -> Result<Option<Object>> {
-    match api
-        .get(kinds::CONFIG_MAP, Some(FLUX), CLUSTER_STATE)
-        .await?
-    {
-        None => api.get(kinds::CONFIG_MAP, Some(FLUX), SETTINGS).await,
-        state => Ok(state),
-    }
+    let get = |name| api.get(kinds::CONFIG_MAP, Some(FLUX), name);
+    Ok(match tokio::try_join!(get(CLUSTER_STATE), get(SETTINGS))? {
+        (Some(state), settings) if !settings.as_ref().is_some_and(is_pinned) => Some(state),
+        (_, settings) => settings,
+    })
 }
 
 /// Fails while the roles in a cluster and in Git differ. A cluster that does not answer passes,
@@ -286,11 +285,14 @@ impl Region {
 
     /// Returns the commit from which Flux has applied the role.
     pub(super) async fn applied_commit(&self) -> Result<String> {
-        let applier = match self.role_settings().await?.name() {
-            CLUSTER_STATE => CLUSTER_STATE,
-            _ => FLUX,
+        let applier = match self
+            .api
+            .get(kinds::KUSTOMIZATION, Some(FLUX), CLUSTER_STATE)
+            .await?
+        {
+            Some(applier) => applier,
+            None => self.flux_object(kinds::KUSTOMIZATION, FLUX).await?,
         };
-        let applier = self.flux_object(kinds::KUSTOMIZATION, applier).await?;
         Ok(applier
             .text("/status/lastAppliedRevision")
             .and_then(|revision| revision.rsplit(':').next())

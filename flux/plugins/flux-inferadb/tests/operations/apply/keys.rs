@@ -95,6 +95,18 @@ fn an_ordinary_change_needs_one_merge_and_no_commit() {
 }
 
 #[test]
+#[ignore = "needs kustomize, schemas"]
+fn a_key_that_was_forced_needs_a_person() {
+    let production = Production::new();
+    production.merge("--set database.volume_size=8Gi --force");
+    production
+        .apply("--yes")
+        .exits(2)
+        .says("`database.volume_size` can only grow");
+    assert_eq!(production.moves(), "");
+}
+
+#[test]
 #[ignore = "slow, needs kustomize, schemas"]
 fn terraform_waits_until_a_merged_preparation_is_checked() {
     let production = Production::new();
@@ -228,7 +240,7 @@ fn a_failover_deploys_nothing_that_is_pending_and_no_later_merge_undoes_it() {
 fn the_check_of_its_branch_fails_after_a_revert() {
     let production = Production::new();
     let workspace = &production.workspace;
-    production.merge(LONGER_RETENTION);
+    production.merge("--set dns_record=authz");
     production.protect();
     production.apply("--yes").exits(2).says("Merge the branch");
     // The Git host checks a merge commit.
@@ -243,7 +255,7 @@ fn the_check_of_its_branch_fails_after_a_revert() {
     workspace.shell("git revert --no-edit HEAD");
     check()
         .exits(1)
-        .says("deploys a value of `backup.restorable_days`");
+        .says("deploys a value of `overlap` that the environment's file no longer has");
 }
 
 #[test]
@@ -299,6 +311,14 @@ fn a_host_is_served_until_its_replacement_has_a_certificate() {
     let mut production = Production::with_apps(&["www"]);
     let _gateway = production.start_gateway(|_| 200);
     production.merge(r#"--set apps.www.hosts=["*.example.com"]"#);
+    // The rest of the change still needs its steps after an interruption.
+    production.workspace.write("home/nyc1.effect", "false");
+    production.change("update", 2);
+    production
+        .apply("nyc1 --yes")
+        .exits(2)
+        .says("Terraform failed");
+    production.workspace.shell("rm home/nyc1.effect");
     production.apply("nyc1 --yes").exits(0);
     assert_eq!(production.commits(), ["Prepare nyc1", "Apply nyc1"]);
     let served = ["main~2", "main~1", "main"].map(|commit| {

@@ -128,3 +128,29 @@ fn refuses_what_the_home_cannot_do() {
     user.init("qa --set home=null");
     assert_eq!(user.settings("qa-fra1")["HOME_CLOUD"], "digitalocean");
 }
+
+/// Only the plugin gives a bucket of Spaces its retention and its key, and a host its record.
+#[test]
+#[ignore = "needs kustomize"]
+fn on_digitalocean_buckets_and_records_keep_plain_terraform_away() {
+    let user = User::new();
+    let options = options(&user, "staging", &PEOPLE);
+    user.init(&format!(
+        "qa {options} --components monitoring,dashboards,logs"
+    ));
+    user.repo.commit();
+    for (option, needs_plugin) in [
+        ("apps.shop.port=81", false),
+        ("apps.shop.postgres=true", true),
+        ("apps.shop.hosts=[shop.example.com]", true),
+        ("observability_retention_days.logs=365", true),
+    ] {
+        user.init(&format!("qa --set {option}"));
+        assert_eq!(
+            user.environment().has_pending_changes(),
+            needs_plugin,
+            "{option}"
+        );
+        user.repo.git(&["reset", "--quiet", "--hard"]);
+    }
+}

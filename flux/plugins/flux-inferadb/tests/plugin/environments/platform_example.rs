@@ -120,7 +120,7 @@ fn for_module(name: &str, text: &str, options: &str) -> Option<String> {
     text = text
         .replace("roles/active", "roles/${DATABASE_ROLE}")
         .replace("roles/$${", "roles/${")
-        .replace("  labels: { inferadb.com/has-variables: \"true\" }\n", "");
+        .replace("  labels: { inferadb.com/has-role: \"true\" }\n", "");
     for home in ["aws", "digitalocean", "gcp"] {
         text = text
             .replace(&format!("    - ../../homes/{home}/app\n"), "")

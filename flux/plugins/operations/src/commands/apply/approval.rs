@@ -65,6 +65,7 @@ fn difference(plan: &Preview, approved: &Preview) -> Option<String> {
 pub(super) fn check_unattended(plan: &Preview) -> Result<()> {
     let risk = match &plan.flux {
         _ if plan.roots().any(|(_, changes)| changes.deletes()) => "deletes or replaces resources",
+        _ if plan.is_forced => "changes a key that cannot change",
         Some(flux) if flux.fails => "has objects that are predicted to fail",
         Some(flux) if flux.may_lose_data() => "deletes objects that may hold data",
         Some(flux) if !flux.complete => "has objects that were not compared",

@@ -17,7 +17,8 @@ use crate::output::duration;
 /// Apply the merged changes of an environment, one region at a time, with standbys first.
 ///
 /// Plans again, and asks. `apply` stores new secrets, and creates new regions. For each other
-/// region, `apply` runs Terraform, gives Flux the new values with a commit, and waits for Flux.
+/// region, `apply` runs Terraform, which moves the revision of the cluster's folder, and waits for Flux. Only a
+/// change with further steps needs commits.
 /// `apply` stops if `status` has a new error, or if the smoke test no longer passes. `apply` never
 /// changes which region is active. If the command stops or is interrupted, run the command again.
 /// `apply` continues once the changed region is as healthy as before. New secrets and regions need

@@ -140,7 +140,7 @@ async fn apply(args: &ApplyArgs, deployment: &Deployment) -> Result<Outcome> {
         checked: &checked,
         environment: deployment.environment.clone(),
         unfinished: unfinished.baselines,
-        moved: BTreeSet::new(),
+        stale: BTreeSet::new(),
     };
     for (cluster, baseline) in &unfinished.preparations {
         if let Verdict::Stopped(_, error) = Box::pin(progression.resume(cluster, baseline)).await? {

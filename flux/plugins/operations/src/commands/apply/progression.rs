@@ -38,8 +38,8 @@ pub(super) struct Progression<'a> {
     pub(super) environment: Environment,
     /// The baselines that earlier runs have left, by cluster.
     pub(super) unfinished: BTreeMap<String, Baseline>,
-    /// The clusters whose revision this run has moved. Their saved plans are stale.
-    pub(super) moved: BTreeSet<String>,
+    /// The clusters whose saved plans are stale, because this run has changed their revision or folder.
+    pub(super) stale: BTreeSet<String>,
 }
 
 pub(super) enum Verdict<'a> {
@@ -186,7 +186,7 @@ impl<'a> Progression<'a> {
         {
             return Ok(stopped);
         }
-        if self.moved.contains(&cluster.name) && planned.take().is_some() {
+        if self.stale.contains(&cluster.name) && planned.take().is_some() {
             planned = Some(Box::pin(self.plan_again(cluster)).await?);
         }
         let baseline = match unfinished {
@@ -219,7 +219,7 @@ impl<'a> Progression<'a> {
     }
 
     async fn move_revision(&mut self, cluster: &Cluster) -> Result<()> {
-        self.moved.insert(cluster.name.clone());
+        self.stale.insert(cluster.name.clone());
         Box::pin(self.deployment().move_revision(cluster)).await
     }
 
@@ -280,7 +280,10 @@ impl<'a> Progression<'a> {
             }
         }
         baseline.is_preparation = stage == Stage::Prepare;
-        let changes_release = self.environment.has_other_release(&cluster.region);
+        // With the release `local`, the merge has already made the layers wait for the first revision.
+        let root = self.changes(cluster).and_then(|it| it.terraform.as_ref());
+        let changes_release = self.environment.has_other_release(&cluster.region)
+            || root.is_some_and(RootChanges::creates_revision);
         self.health
             .store(cluster, &mut baseline, changes_release)
             .await?;
@@ -354,6 +357,13 @@ impl<'a> Progression<'a> {
             progress::Step::done(&deployment.checkout().follow(&branch.commit, &message).await);
         }
         self.environment.take(step, only, Some(&observed));
+        let before = self.environment.clone();
+        self.environment = before.clone().followed();
+        for other in deployment.clusters()? {
+            if before.is_pending(&other.region) && !self.environment.is_pending(&other.region) {
+                self.stale.insert(other.name.clone());
+            }
+        }
         Ok(branch)
     }
 

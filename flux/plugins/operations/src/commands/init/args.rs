@@ -136,8 +136,8 @@ pub struct InitArgs {
     /// Set any key of the file to a value in YAML; can be repeated. `null` removes the key
     #[arg(long, value_name = "KEY.KEY=VALUE")]
     set: Vec<String>,
-    /// Also change keys that cannot change, such as a CIDR block. The affected regions get all
-    /// changes at the merge, so use this option only for regions without a cluster
+    /// Also change keys that cannot change, such as a CIDR block. The affected regions skip the
+    /// further steps of all changes, so use this option only for regions without a cluster
     #[arg(long)]
     pub(super) force: bool,
     /// Write no lock files, so that neither Terraform nor the providers are needed

@@ -6,7 +6,7 @@ use std::path::Path;
 use inferadb_environment::terraform::{FLUX_FILE, source_folders};
 use inferadb_environment::{Environment, EnvironmentError, Region, Release, Running, Step};
 use inferadb_fleet::repository::tree::Tree;
-use inferadb_terminal::error::{Error, Result};
+use inferadb_terminal::error::Result;
 use sha2::{Digest as _, Sha256};
 
 use super::report::{Cost, NodeChange, Preview, RegionChanges};
@@ -36,6 +36,7 @@ pub(crate) async fn gather(request: &Request<'_>) -> Result<Preview> {
         is_offline: request.plans.is_none(),
         at_merge: Vec::new(),
         outdated: Vec::new(),
+        is_forced: false,
         inputs: hex::encode(Sha256::digest(inputs)),
         account: request.plans.and_then(RootChanges::of_account),
         regions: regions.iter().map(|it| changes_of(request, it)).collect(),
@@ -87,17 +88,14 @@ pub(crate) async fn gather(request: &Request<'_>) -> Result<Preview> {
     let mut forced = Vec::new();
     for ((region, changes), (keys, refusal)) in regions.iter().zip(&mut preview.regions).zip(keys) {
         changes.keys = keys;
-        match refusal {
-            Some(refusal) if running_in(request, region).is_some() => {
-                return Err(Error::new(refusal));
-            }
-            Some(refusal) => forced.push(format!(
-                "{refusal} Merge it only if {} never got the earlier value.",
+        forced.extend(refusal.map(|refusal| {
+            format!(
+                "{refusal} Go on only if {} never got the earlier value, or a guide says so.",
                 region.name
-            )),
-            None => {}
-        }
+            )
+        }));
     }
+    preview.is_forced = !forced.is_empty();
     preview.notes = [notes::of(environment, &preview), forced].concat();
     if !edits.is_empty() || !rewinds.is_empty() || !checkout.has_files_of(base).await? {
         let clusters: BTreeSet<_> = preview.regions.iter().map(|it| &it.cluster).collect();

@@ -29,6 +29,9 @@ pub(crate) struct Preview {
     /// The keys that take effect without `apply`, with a value that the file no longer has.
     #[serde(skip)]
     pub(crate) outdated: Vec<String>,
+    /// Whether `init --force` has changed a key that cannot change.
+    #[serde(skip)]
+    pub(crate) is_forced: bool,
     /// The digest of the files that the plan follows from.
     pub(crate) inputs: String,
     /// `None` if the plan leaves the account out.

@@ -90,6 +90,11 @@ impl RootChanges {
         changes.find(|change| change.address != FLUX_ADDRESS && !is_shown(change))
     }
 
+    pub(crate) fn creates_revision(&self) -> bool {
+        let mut changes = self.resources.iter();
+        changes.any(|change| change.address == FLUX_ADDRESS && change.action == "create")
+    }
+
     pub(crate) fn deletes(&self) -> bool {
         self.resources
             .iter()

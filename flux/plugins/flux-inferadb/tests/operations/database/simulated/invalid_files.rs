@@ -122,6 +122,6 @@ fn no_edit_stops_a_drill() {
     world
         .run("drill staging --yes")
         .exits(0)
-        .says("continues with the deployed values");
+        .says("continues with the active region's values");
     assert_eq!(world.writers(), [NYC1]);
 }
