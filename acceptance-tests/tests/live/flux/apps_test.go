@@ -91,21 +91,27 @@ func (c *cluster) bootstrapWithOperator(root string) *source {
 	s := c.newSource(root, c.fluxInstance(root).at("spec", "sync"))
 	c.copyRepository(root, s)
 	s.publish()
+	settings, state := settingsIn(filepath.Join(root, "flux/clusters", c.name))
+	c.startOperator(*appPrograms, s, settings, state)
+	c.playTerraform(s)
+	return s
+}
+
+// startOperator installs the first ConfigMaps and the FluxInstance of a source, and runs the real flux-operator from a folder.
+func (c *cluster) startOperator(programs string, s *source, configMaps ...object) {
 	check(c.define("fluxcd.controlplane.io"))
 	c.await("the operator's kinds are defined", c.definitionsAreEstablished)
 	credentials := object{"username": []byte("git"), "password": []byte(s.password), "ca.crt": authority.pem}
-	settings, state := settingsIn(filepath.Join(root, "flux/clusters", c.name))
 	c.install("kubectl", newObject("v1", "Namespace", "", fluxNamespace, nil), newSecret(fluxNamespace, "sops-age"),
-		newObject("v1", "Secret", fluxNamespace, fluxNamespace, object{"data": credentials}), settings, state, c.fluxInstance(s.dir))
-	c.start("flux-operator", filepath.Join(*appPrograms, "flux-operator"), "--storage-path="+filepath.Join(*appPrograms, "flux-operator-data"),
+		newObject("v1", "Secret", fluxNamespace, fluxNamespace, object{"data": credentials}), c.fluxInstance(s.dir))
+	c.install("kubectl", configMaps...)
+	c.start("flux-operator", filepath.Join(programs, "flux-operator"), "--storage-path="+filepath.Join(programs, "flux-operator-data"),
 		"--metrics-addr=0", "--health-addr=0", "--web-server-port=0", "--enable-leader-election=false")
 	c.await("Flux is installed", func() error {
 		return errors.Join(c.need(kustomizationKind, fluxNamespace, fluxNamespace),
 			c.need("Deployment.apps", fluxNamespace, "source-controller"), c.need("Deployment.apps", fluxNamespace, "kustomize-controller"))
 	})
 	c.runControllers(c.list("Deployment.apps"))
-	c.playTerraform(s)
-	return s
 }
 
 // copyRepository gives a source the files of the user's repository.
