@@ -75,7 +75,7 @@ test-postgres: ## Test the Django guide with CloudNativePG: a release, a drain, 
 	$(if $(PROGRAMS),,$(error Set PROGRAMS to the folder of docs/develop/testing.md))
 	@$(XTASK) test --postgres '$(abspath $(PROGRAMS))'
 
-test-apps: ## Test releases and secrets of apps with flux-operator, external-secrets and Vault; needs root (PROGRAMS=folder)
+test-apps: ## Test releases, secrets and the handover of a cluster with flux-operator, external-secrets and Vault; needs root (PROGRAMS=folder)
 	$(if $(PROGRAMS),,$(error Set PROGRAMS to the folder of docs/develop/testing.md))
 	@$(XTASK) test --apps '$(abspath $(PROGRAMS))'
 

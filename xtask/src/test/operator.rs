@@ -92,7 +92,9 @@ pub(super) fn run_apps(sh: &Shell, programs: &Path) -> Result<()> {
     check_supplied(programs, &supplied, PAGE)?;
     prepare_kubelets(sh, "caddy jq")?;
     let test = checks::with_pods(sh, "TestApps", "apps")?;
-    Ok(test.arg("-app-programs").arg(programs).run()?)
+    test.arg("-app-programs").arg(programs).run()?;
+    let handover = checks::with_pods(sh, "TestHandover", "handover")?;
+    Ok(handover.arg("-handover-programs").arg(programs).run()?)
 }
 
 pub(super) fn run_egress(sh: &Shell, programs: &Path) -> Result<()> {

@@ -94,6 +94,14 @@ async fn a_root_takes_the_users_terraform() {
     let state = laptop.run("cat ~/own.tfstate").await.succeeds();
     assert!(state.contains("inferadb_cluster"));
     assert_plain_terraform_waits_for_flux(&laptop).await;
+
+    let force = "flux inferadb init trial --force --set bucket_prefix=other";
+    let plan = format!("{force} && terraform -chdir={ROOT} plan -refresh=false -no-color");
+    let output = laptop.run(&plan).await.output;
+    assert!(
+        output.contains("`FIXED_BUCKET_PREFIX` cannot change"),
+        "{output}"
+    );
 }
 
 /// The gateway must serve a new host before Terraform replaces the old one.

@@ -16,6 +16,6 @@ pub use keys::KeyChange;
 pub use steps::Step;
 
 pub(crate) use deployed_values::DeployedValues;
-pub(crate) use refusals::refusal;
+pub(crate) use refusals::{fixed_values, refusal};
 pub(crate) use region_change::summarize;
 pub(crate) use steps::plan;

@@ -3,15 +3,22 @@
 //! It compares the values that take effect. So a key may be set to its default, and a revert to the
 //! deployed value is never a change.
 
+use std::collections::BTreeMap;
+
 use semver::Version;
 use serde_json::{Value as Json, json};
 
 use super::deployed_values::DeployedValues;
 use super::keys::{KeyChange, differences};
-use crate::settings::{Change, Component, Home, Order, PrivateNetwork, Settings, Way, schema};
+use crate::settings::{
+    Change, Component, Home, Order, PrivateNetwork, Settings, Way, schema, schema_at,
+};
 
 /// The keys that a region can set for itself.
 const OVERRIDES: [&str; 3] = ["release", "talos_version", "kubernetes_version"];
+
+/// The components that a running region neither gains nor loses.
+const FIXED_COMPONENTS: [Component; 2] = [Component::InferaDb, Component::FoundationDb];
 
 /// Returns why a region cannot get from its deployed values to the file, with the next step.
 pub(crate) fn refusal(
@@ -23,7 +30,7 @@ pub(crate) fn refusal(
     let [before, after] =
         [&current.values, desired].map(|it| effective(it, region, name, settings));
     let entry = &before["regions"][region];
-    for component in [Component::InferaDb, Component::FoundationDb] {
+    for component in FIXED_COMPONENTS {
         if component.is_in(&before) != component.is_in(&after) {
             return Some(format!(
                 "`{component}` cannot join or leave `components` once {region} is deployed. Undo \
@@ -88,6 +95,44 @@ pub(crate) fn refusal(
              one change first."
         )
     })
+}
+
+/// Returns the values of a region that [`refusal`] never lets change, by their paths. The keys of the
+/// region's own entry have no prefix.
+pub(crate) fn fixed_values(
+    values: &Json,
+    region: &str,
+    (name, settings): (&str, &Settings),
+) -> BTreeMap<String, Json> {
+    let view = effective(values, region, name, settings);
+    let entry = &view["regions"][region];
+    let mut fixed = BTreeMap::new();
+    let mut open = vec![
+        (String::new(), &view, schema()),
+        (String::new(), entry, schema_at(&["regions", region])),
+    ];
+    while let Some((prefix, mapping, schema)) = open.pop() {
+        for (key, inner) in schema["properties"].as_object().into_iter().flatten() {
+            let (path, value) = (format!("{prefix}{key}"), &mapping[key]);
+            let is_fixed = match Change::in_schema(inner) {
+                Some(Change::Never(_)) => true,
+                Some(Change::NeverIn(scope, _)) => scope.includes(&view, entry),
+                Some(Change::Ordered(Order::Zone)) => !value.is_null() || settings.has_inferadb(),
+                _ => false,
+            };
+            if is_fixed {
+                fixed.insert(path, value.clone());
+            } else if value.is_object() {
+                open.push((format!("{path}."), value, inner));
+            }
+        }
+    }
+    let components = FIXED_COMPONENTS.into_iter().filter(|it| it.is_in(&view));
+    fixed.insert(
+        "components".to_owned(),
+        components.map(|it| json!(it)).collect(),
+    );
+    fixed
 }
 
 /// Returns the values that take effect in one region.

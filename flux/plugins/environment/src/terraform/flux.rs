@@ -1,14 +1,16 @@
 //! The resource with which a region's root moves the revision of its cluster's folder.
 
 use inferadb_fleet::release::REVISION;
-use serde_json::json;
+use serde_json::{Value as Json, json};
 
 use super::resources;
+use crate::changes::fixed_values;
 use crate::deployed::applied_file;
 use crate::environment::Environment;
 use crate::hcl::Body;
 use crate::names::RUNNING_VALUES;
 use crate::settings::Region;
+use crate::yaml_edit;
 
 /// The address of the resource.
 pub const FLUX_ADDRESS: &str = "inferadb_flux.this";
@@ -20,6 +22,8 @@ pub const FLUX_FILE: &str = "flux.tf";
 pub const FLUX_HEADER: &str = r#"resource "inferadb_flux" "this""#;
 /// A new image tag deploys at the merge, and a checkout on Windows has the same values.
 const NOT_DEPLOYED: &str = r#""/\\r|(?m)^image_tags:.*\\n(  .*\\n)*/""#;
+/// `init` refuses these changes too, but `--force` overrides that.
+const FIXED_VALUES: &str = r#"{ for key in keys(local.fixed_keys) : key => "A running region keeps this key of the environment's file." }"#;
 
 /// Returns the resource, unless the cluster's folder follows the branch.
 pub(super) fn resource(environment: &Environment, region: &Region) -> Option<Body> {
@@ -54,13 +58,28 @@ pub(super) fn resource(environment: &Environment, region: &Region) -> Option<Bod
     let file = applied_file(environment.name(), &region.name);
     let text =
         format!(r#"replace(file("${{path.module}}/../../../../{file}"), {NOT_DEPLOYED}, "")"#);
-    let values = Body::new().expression(RUNNING_VALUES, &text);
+    let running = Body::new().expression(RUNNING_VALUES, &text).into_object();
     let body = Body::new()
         .expression("cluster_id", &cluster_id)
         .gap()
         .values(&source)
-        .expression("values", &values.into_object());
-    Some(Body::new().block(FLUX_HEADER, body))
+        .gap()
+        .expression("values", &format!("merge(local.fixed_keys, {running})"))
+        .expression("fixed_values", FIXED_VALUES);
+    let own = (environment.name(), environment.settings());
+    let fixed = fixed_values(&current.values, &region.name, own).into_iter();
+    let locals = Body::of(&json!({ "fixed_keys": fixed.map(variable).collect::<Json>() }));
+    Some(Body::new().block("locals", locals).block(FLUX_HEADER, body))
+}
+
+/// Returns a key and its value in the form of Flux' variables.
+fn variable((path, value): (String, Json)) -> (String, String) {
+    let name = format!("FIXED_{}", path.replace('.', "_").to_uppercase());
+    match value {
+        Json::Null => (name, String::new()),
+        Json::String(text) => (name, text),
+        other => (name, yaml_edit::inline(&other)),
+    }
 }
 
 /// Returns the override with which a plan of the resource includes nothing else.

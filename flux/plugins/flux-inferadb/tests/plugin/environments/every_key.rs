@@ -1,11 +1,11 @@
-//! Changes every key of the schema, on each home that has it. Each change is refused, or a report
-//! shows it and nothing that Flux reads is touched.
+//! Changes every key of the schema, on each home that has it. Each change is refused, or plain
+//! Terraform gets it, or it waits for the plugin and fails plain Terraform.
 
 use std::collections::BTreeSet;
 use std::process::Command;
 
 use inferadb_environment::settings::{Change, Order, schema};
-use inferadb_environment::{Draft, Environment};
+use inferadb_environment::{Draft, Environment, terraform};
 use serde_json::{Map, Value, json};
 use test_support::repository;
 
@@ -217,7 +217,7 @@ fn assert_every_key(home: &str, inits: &[&str]) {
         }
         match changed(&draft, &key, &file["values"]) {
             Ok((_, environment)) => {
-                assert_waits_or_is_refused(&key, &environment);
+                assert_waits_or_is_refused(&key, (&draft.environment().unwrap(), &environment));
                 tested.insert(key.pattern);
             }
             Err(why) if has_no_effect(&key, &why) => {}
@@ -248,7 +248,32 @@ fn has_no_effect(key: &Key, error: &str) -> bool {
     key.path.split('.').any(is_named)
 }
 
-fn assert_waits_or_is_refused(key: &Key, environment: &Environment) {
+/// Returns the lines of all regions' `flux.tf` that contain a text.
+fn lines_of_roots(environment: &Environment, text: &str) -> Vec<String> {
+    let mut files = terraform::files(environment);
+    files.retain(|path, _| path.ends_with(terraform::FLUX_FILE));
+    let lines = files.values().flat_map(|file| file.lines());
+    lines
+        .filter(|line| line.contains(text))
+        .map(str::to_owned)
+        .collect()
+}
+
+/// Whether a key that changes freely still has a step outside of Terraform.
+fn has_further_step(key: &Key, environment: &Environment) -> bool {
+    let of_home = ["apps", "observability_retention_days"];
+    let is_of_home = of_home.iter().any(|it| key.path.starts_with(it));
+    [
+        "backup.restorable_days",
+        "format",
+        "regions.*.release",
+        "release",
+    ]
+    .contains(&&*key.pattern)
+        || (is_of_home && environment.account_folder().is_none())
+}
+
+fn assert_waits_or_is_refused(key: &Key, (before, environment): (&Environment, &Environment)) {
     let path = &key.path;
     if environment.check_changes().is_err() {
         let declared = Change::in_schema(key.schema);
@@ -262,17 +287,49 @@ fn assert_waits_or_is_refused(key: &Key, environment: &Environment) {
             )
         );
         assert!(may_refuse, "{path}: {:?}", environment.check_changes());
+        let mut forced = environment.clone();
+        for region in environment.regions() {
+            forced.start_over(&region.name);
+        }
+        let fixed = [before, &forced].map(|it| lines_of_roots(it, "FIXED_"));
+        let is_fixed = fixed[0].iter().any(|line| !fixed[1].contains(line));
+        let may_grow = matches!(declared, Some(Change::Upwards(_)));
+        assert!(
+            is_fixed || may_grow,
+            "`terraform plan` accepts a forced {path}"
+        );
         return;
     }
-    let is_read_by_flux = |path: &String| path.starts_with("flux/") || path.starts_with("secrets/");
-    let mut stale = environment.stale_paths().unwrap();
+    let stale = environment.stale_paths().unwrap();
     // Flux reads the folder of a new app's secrets only after `apply`.
-    stale.retain(|path| is_read_by_flux(path) && !path.ends_with("/other/placeholder.yml"));
-    if path.starts_with("image_tags.") {
-        assert!(!stale.is_empty(), "{path} does not deploy at the merge");
+    let is_at_merge = |path: &&String| {
+        (path.contains("/state/") || path.starts_with("secrets/"))
+            && !path.ends_with("/other/placeholder.yml")
+    };
+    let at_merge: Vec<&String> = stale.iter().filter(is_at_merge).collect();
+    assert_eq!(
+        !at_merge.is_empty(),
+        path.starts_with("image_tags."),
+        "{path}: {at_merge:?}"
+    );
+    let is_guarded = !lines_of_roots(environment, terraform::PREPARES).is_empty();
+    assert_eq!(is_guarded, environment.has_pending_changes(), "{path}");
+    if !is_guarded {
+        assert!(
+            stale.iter().any(|it| it.contains(".applied/")),
+            "no region gets {path}"
+        );
+        let fixed = [before, environment].map(|it| lines_of_roots(it, "FIXED_"));
+        assert_eq!(fixed[0], fixed[1], "`terraform plan` refuses {path}");
         return;
     }
-    assert_eq!(stale, [""; 0], "{path} changes Flux at the merge");
+    let is_free = Change::in_schema(key.schema) == Some(Change::Free);
+    assert!(
+        !is_free || has_further_step(key, environment),
+        "{path} needs the plugin"
+    );
+    let changes_folder = stale.iter().any(|path| path.starts_with("flux/"));
+    assert!(!changes_folder, "{path} changes Flux before its steps");
     let regions = environment.regions().iter();
     let mut shown = regions.flat_map(|region| environment.changes(&region.name));
     let includes = |outer: &str, inner: &str| format!("{inner}.").starts_with(&format!("{outer}."));
