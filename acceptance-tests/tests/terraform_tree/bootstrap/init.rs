@@ -39,26 +39,25 @@ async fn generates_everything_from_one_file() {
       wrote environments/production.roles.yaml
       wrote environments/production.schema.json
       wrote environments/production.applied/nyc1.yaml
+      wrote flux/clusters/prod-nyc1/apps.yaml
       wrote flux/clusters/prod-nyc1/cluster-settings.yaml
       wrote flux/clusters/prod-nyc1/cluster.yaml
       wrote flux/clusters/prod-nyc1/configs.yaml
       wrote flux/clusters/prod-nyc1/controllers.yaml
+      wrote flux/clusters/prod-nyc1/database.yaml
       wrote flux/clusters/prod-nyc1/flux-system/flux-instance.yaml
       wrote flux/clusters/prod-nyc1/kustomization.yaml
       wrote flux/clusters/prod-nyc1/operations.yaml
       wrote flux/clusters/prod-nyc1/release.yaml
-      wrote flux/clusters/prod-nyc1/role/active/apps.yaml
-      wrote flux/clusters/prod-nyc1/role/active/database.yaml
-      wrote flux/clusters/prod-nyc1/role/active/kustomization.yaml
-      wrote flux/clusters/prod-nyc1/role/kustomization.yaml
-      wrote flux/clusters/prod-nyc1/role/settings.yaml
-      wrote flux/clusters/prod-nyc1/role/standby/apps.yaml
-      wrote flux/clusters/prod-nyc1/role/standby/database.yaml
-      wrote flux/clusters/prod-nyc1/role/standby/kustomization.yaml
       wrote flux/clusters/prod-nyc1/sources.yaml
+      wrote flux/clusters/prod-nyc1/state/image-tags.yaml
+      wrote flux/clusters/prod-nyc1/state/kustomization.yaml
+      wrote flux/clusters/prod-nyc1/state/role.yaml
+      wrote flux/clusters/prod-nyc1/state.yaml
       wrote terraform/accounts/production/backend.tf
       wrote terraform/accounts/production/main.tf
       wrote terraform/environments/production/nyc1/backend.tf
+      wrote terraform/environments/production/nyc1/flux.tf
       wrote terraform/environments/production/nyc1/main.tf
       wrote .flux-inferadb.yaml
       wrote .gitignore

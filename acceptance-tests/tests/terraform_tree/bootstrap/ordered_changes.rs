@@ -52,10 +52,15 @@ impl Staging {
     }
 
     /// Changes the environment's file, and merges that.
-    async fn merge(&self, options: &str) {
+    async fn edit(&self, options: &str) {
         let init = format!("git pull -q && flux inferadb init staging --yes {options}");
         self.laptop.run(&init).await.succeeds();
         self.laptop.push().await;
+    }
+
+    /// Merges a change whose files only `apply` writes.
+    async fn merge(&self, options: &str) {
+        self.edit(options).await;
         let unchanged = "git diff --exit-code HEAD~1 -- flux/clusters/staging-nyc1 secrets";
         self.laptop.run(unchanged).await.succeeds();
     }
@@ -134,13 +139,13 @@ impl Staging {
 
     async fn grow_the_database(&self) {
         let nodes = "get configmap cluster-settings -n flux-system -o jsonpath={.data.FDB_NODES}";
-        self.merge("--set regions.nyc1.worker_pools.database.count=4")
+        self.edit("--set regions.nyc1.worker_pools.database.count=4")
             .await;
         self.kill(Kill::AtCall("POST /v2/droplets")).await;
         assert_eq!(self.nyc1.kubectl(nodes).await, "3");
         self.add_node().await;
         self.unlock().await;
-        self.kill(Kill::AtOutput("Pushed \"Apply the changes"))
+        self.kill(Kill::AtOutput("Checking staging after the change"))
             .await;
         self.apply("").await.succeeds();
         assert_eq!(self.nyc1.kubectl(nodes).await, "4");
@@ -196,7 +201,7 @@ impl Staging {
         self.merge(&format!("--git-url {url}")).await;
     }
 
-    /// The deployed values do not show that the killed run has encrypted the secrets for someone else.
+    /// No region's values show that the killed run has encrypted the secrets for someone else.
     async fn revert_new_recipients(&self) {
         let laptop = &self.laptop;
         let with = |other: &str| {
