@@ -19,7 +19,7 @@ fn required_clusters_exist() {
 
 #[test]
 fn the_instances_of_flux_differ_only_in_their_sync() {
-    // Also removes patches for the source that Flux syncs.
+    // Also removes the patches for the source and the Kustomization of the sync.
     let without_sync = |cluster: &str| {
         let mut instance = yaml(&format!(
             "flux/clusters/{cluster}/flux-system/flux-instance.yaml"
@@ -33,6 +33,7 @@ fn the_instances_of_flux_differ_only_in_their_sync() {
             .as_array_mut()
             .unwrap();
         patches.retain(|patch| patch["target"]["kind"] != sync["kind"]);
+        patches.retain(|patch| patch["target"]["kind"] != "Kustomization");
         // `privileges.rs` checks the patch that moves all controllers to the control plane.
         patches.retain(|patch| patch["target"] != serde_json::json!({ "kind": "Deployment" }));
         // Only the component `slack` needs notification-controller.

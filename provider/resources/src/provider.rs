@@ -251,7 +251,7 @@ mod tests {
         let versions: [(&str, &[&str]); 4] = [
             ("cluster", &["85f0045b7289", "f05a8391c457"]),
             ("fdb_backup", &["53bdca413641"]),
-            ("flux", &["2c98a883136f", "918728d78516"]),
+            ("flux", &["2c98a883136f", "918728d78516", "e360c07981de"]),
             ("region", &["6f3a4b07cf69"]),
         ];
         let expected = versions.map(|(name, digests)| {

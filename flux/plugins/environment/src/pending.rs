@@ -149,7 +149,15 @@ impl Environment {
         !self.changes(region).is_empty() || !self.overlap(region).is_empty()
     }
 
-    /// Returns whether it has one for any region.
+    /// Returns whether `apply` has yet to create a permanent region, and to tell the active one.
+    pub(crate) fn is_joining(&self, region: &str) -> bool {
+        let applied = &self.deployed.applied;
+        let active = applied.get(self.active_region());
+        applied.contains_key(region)
+            && active.is_some_and(|it| it.values["regions"].get(region).is_none())
+    }
+
+    /// Returns whether `apply` has a commit for any region.
     pub fn has_pending_changes(&self) -> bool {
         let mut regions = self.deployed.applied.keys();
         regions.any(|region| self.is_pending(region))
@@ -228,10 +236,32 @@ impl Environment {
             self.check_database_memory()?;
             return self.check_new_risks();
         };
+        let condition = match self.taken_back(region) {
+            Some(_) => "never got the earlier value",
+            None => "has no cluster",
+        };
         Err(EnvironmentError::Usage(format!(
-            "{refusal} If {region} has no cluster, or never got the earlier value, run `flux inferadb init {}` with `--force`.",
+            "{refusal} If {region} {condition}, run `flux inferadb init {}` with `--force`.",
             self.name()
         )))
+    }
+
+    /// Overrides the refusal for a region. Only a region without a cluster can take every value. A
+    /// running one may never have got a raised value, and its other changes still need their steps.
+    pub fn force(&mut self, region: &str) {
+        match self.taken_back(region) {
+            Some(values) => self.deployed.applied.extend([(region.to_owned(), values)]),
+            None => self.start_over(region),
+        }
+    }
+
+    /// Returns the values of a region with the file's versions and sizes, if that ends its refusal.
+    fn taken_back(&self, region: &str) -> Option<DeployedValues> {
+        let current = self.deployed.applied.get(region)?;
+        let next = current.taken_back(&self.values, region);
+        let environment = (self.name(), self.settings());
+        let refusal = changes::refusal(&next, &self.values, region, environment);
+        refusal.is_none().then_some(next)
     }
 
     /// A risk that a region already takes must not hold back a repair or an upgrade.

@@ -48,7 +48,7 @@ pub(crate) struct FluxResource;
 
 impl Resource for FluxResource {
     const NAME: &'static str = "flux";
-    const SCHEMA_VERSION: i64 = 1;
+    const SCHEMA_VERSION: i64 = 2;
     const RESUMES_CREATE: bool = true;
     const TIMEOUTS: DefaultTimeouts = DefaultTimeouts {
         create: Duration::from_mins(45),
@@ -62,14 +62,14 @@ impl Resource for FluxResource {
     type Private = Private;
     type PlannedPrivate = Option<Revision>;
 
-    /// Version 1 only adds optional attributes, which are null in older states, and a block.
+    /// Later versions only add optional attributes, which are null in older states, and a block.
     fn upgrade(
         &self,
         version: i64,
         mut state: serde_json::Map<String, serde_json::Value>,
     ) -> Result<Option<serde_json::Map<String, serde_json::Value>>, Diagnostics> {
-        state.insert("bucket_key".to_owned(), serde_json::json!([]));
-        Ok((version == 0).then_some(state))
+        state.entry("bucket_key").or_insert(serde_json::json!([]));
+        Ok(matches!(version, 0 | 1).then_some(state))
     }
 
     fn validate(&self, config: &FluxModel, diagnostics: &mut Diagnostics) {

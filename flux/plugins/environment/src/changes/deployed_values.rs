@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json, json};
 
 use super::keys::{KeyChange, compare};
-use crate::settings::{Component, Order, Release, hosts_overlap, schema_at};
+use crate::settings::{Change, Component, Order, Release, hosts_overlap, schema_at};
 use crate::validation::check_value;
 use crate::{migration, yaml_edit};
 
@@ -162,6 +162,22 @@ impl DeployedValues {
         }
     }
 
+    /// Returns these values with the file's versions and sizes, which can otherwise only grow.
+    pub(crate) fn taken_back(&self, desired: &Json, region: &str) -> Self {
+        let mut next = self.clone();
+        for change in self.changes(desired, region) {
+            if matches!(change.declaration(), Some(Change::Upwards(_))) {
+                next.set(&change);
+            }
+        }
+        next
+    }
+
+    fn set(&mut self, change: &KeyChange) {
+        let path: Vec<&str> = change.path.iter().map(String::as_str).collect();
+        yaml_edit::set_in(&mut self.values, &path, &change.after);
+    }
+
     /// Returns the deployed values after a stage of a change.
     pub(crate) fn after(&self, stage: Stage, desired: &Json, region: &str) -> Self {
         match stage {
@@ -219,8 +235,7 @@ impl DeployedValues {
             } else if change.has_order(Order::Components) {
                 next.stop_using_buckets(desired);
             } else if change.has_order(Order::Snapshots) && change.after.is_null() {
-                let path: Vec<&str> = change.path.iter().map(String::as_str).collect();
-                yaml_edit::set_in(&mut next.values, &path, &change.after);
+                next.set(&change);
             }
         }
         next.overlap.awaits_terraform |= next.values != self.values;

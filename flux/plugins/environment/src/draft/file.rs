@@ -32,6 +32,8 @@ pub struct Draft {
     text: Option<String>,
     /// The regions whose deployed values do not count.
     undeployed: Vec<String>,
+    /// The regions whose refusals are overridden.
+    forced: Vec<String>,
     /// The files of the last commit, if they are known.
     committed: Option<Tree>,
     /// The file as it was read. An editor takes no lock, and can save it while `init` asks.
@@ -57,6 +59,7 @@ impl Draft {
             values,
             text: None,
             undeployed: Vec::new(),
+            forced: Vec::new(),
             committed: None,
         })
     }
@@ -86,6 +89,7 @@ impl Draft {
             values,
             text: Some(text),
             undeployed: Vec::new(),
+            forced: Vec::new(),
             committed: None,
             original,
         }))
@@ -283,6 +287,9 @@ impl Draft {
         for region in &self.undeployed {
             environment.start_over(region);
         }
+        for region in &self.forced {
+            environment.force(region);
+        }
         Ok(environment.followed())
     }
 
@@ -310,6 +317,11 @@ impl Draft {
     /// Declares that a region has no cluster, so that all its files follow the draft at once.
     pub fn start_over(&mut self, region: &str) {
         self.undeployed.push(region.to_owned());
+    }
+
+    /// Overrides the refusal for a region: see [`Environment::force`].
+    pub fn force(&mut self, region: &str) {
+        self.forced.push(region.to_owned());
     }
 
     /// Declares that no region has got more than the values in these committed files.

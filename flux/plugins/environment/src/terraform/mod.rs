@@ -49,7 +49,8 @@ pub fn files(environment: &Environment) -> BTreeMap<String, String> {
     }
     for region in environment.regions() {
         let folder = environment.region_folder(region);
-        let is_pending = environment.is_pending(&region.name);
+        let is_pending =
+            environment.is_pending(&region.name) || environment.is_joining(&region.name);
         let guard = is_pending.then(|| preparation::guard(environment.name()));
         let blocks = flux::resource(environment, region).into_iter().chain(guard);
         if let Some(body) = blocks.reduce(|first, second| first.gap().append(second)) {

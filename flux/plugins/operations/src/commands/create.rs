@@ -102,25 +102,25 @@ pub(crate) async fn run(args: &CreateArgs) -> Result<Status> {
         Ok((draft, manifests))
     })
     .await?;
-    start_over(&root, &mut draft, false).await?;
+    let may_run = start_over(&root, &mut draft, false).await?;
     let outcome = blocking(move || {
         let environment = draft.environment()?;
         environment.check_changes()?;
         Ok(Outcome {
             environment: environment.name().to_owned(),
             changed: draft.save_with(&root, manifests)?,
-            next_step: next_step(&environment),
+            next_step: next_step(&environment, may_run),
         })
     });
     args.output.print(&outcome.await?)?;
     Ok(Status::Success)
 }
 
-fn next_step(environment: &Environment) -> String {
+fn next_step(environment: &Environment, may_run: bool) -> String {
     let name = environment.name();
     if !environment.profile().is_on_cloud() {
         format!("Next, run `flux inferadb bootstrap {name}`.")
-    } else if environment.has_pending_changes() {
+    } else if may_run {
         format!("Next, merge these files, and run `flux inferadb apply {name}`.")
     } else {
         format!("Next, run `flux inferadb bootstrap {name} --push`.")

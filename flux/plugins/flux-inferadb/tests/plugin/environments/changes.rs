@@ -15,6 +15,12 @@ fn running() -> User {
     user
 }
 
+/// Returns whether a plain `terraform plan` fails in a region's root.
+fn has_guard(user: &User, region: &str) -> bool {
+    let root = user.read(&format!("terraform/environments/qa/{region}/flux.tf"));
+    root.contains("steps outside of Terraform")
+}
+
 #[test]
 #[ignore = "needs kustomize"]
 fn a_refusal_names_the_key_and_the_way_that_works() {
@@ -107,7 +113,9 @@ fn a_default_and_the_deployed_value_are_always_accepted() {
 #[ignore = "needs kustomize"]
 fn only_a_change_with_further_steps_keeps_plain_terraform_away() {
     let user = running();
-    let root = "terraform/environments/qa/fra1/flux.tf";
+    user.init("qa --set apps.shop.regions=[fra1]");
+    user.deploy();
+    user.repo.commit();
     for (option, needs_plugin) in [
         ("--set replicas.dashboard=7", false),
         ("--set regions.fra1.worker_pools.database.count=12", false),
@@ -126,11 +134,63 @@ fn only_a_change_with_further_steps_keeps_plain_terraform_away() {
         ),
     ] {
         user.init(&format!("qa {option}"));
-        let is_refused = user.read(root).contains("steps outside of Terraform");
+        let is_refused = has_guard(&user, "fra1");
         let is_pending = user.environment().has_pending_changes();
         assert_eq!([is_refused, is_pending], [needs_plugin; 2], "{option}");
         user.repo.git(&["add", "--all"]);
         user.repo.git(&["reset", "--quiet", "--hard"]);
+    }
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn plain_terraform_creates_no_further_region() {
+    let user = User::with("production");
+    user.repo.commit();
+    user.init("qa --region eu-west-1");
+    assert!(has_guard(&user, "dub1"));
+    user.deploy();
+    assert!(!has_guard(&user, "dub1"));
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn taking_back_a_size_skips_no_step_of_another_change() {
+    let user = User::with("production");
+    for option in ["database.volume_size=640Gi", "dns_record=authz"] {
+        user.init(&format!("qa --set {option}"));
+        user.repo.commit();
+    }
+    let smaller = "qa --set database.volume_size=128Gi";
+    user.refuses(smaller, "If fra1 never got the earlier value");
+    user.init(&format!("{smaller} --force"));
+    let pending = user.environment().changes("fra1");
+    assert_eq!(
+        Vec::from_iter(pending.iter().map(|it| it.key())),
+        ["dns_record"]
+    );
+    assert!(has_guard(&user, "fra1"));
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn the_next_step_names_each_root_that_a_change_needs() {
+    let user = User::with("trial");
+    user.repo.commit();
+    let app = "create app shop --env qa --image ghcr.io/acme/shop:1";
+    for (command, step) in [
+        (
+            "init qa --no-lock --set replicas.dashboard=2",
+            "`terraform apply` in each region's root",
+        ),
+        (
+            "init qa --no-lock --email b@example.com",
+            "in terraform/accounts/qa, and then in each",
+        ),
+        (app, "merge these files, and run `flux inferadb apply qa`"),
+    ] {
+        let output = user.succeeds(command);
+        assert!(output.contains(step), "{output}");
     }
 }
 

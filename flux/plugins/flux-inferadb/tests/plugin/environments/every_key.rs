@@ -289,7 +289,7 @@ fn assert_waits_or_is_refused(key: &Key, (before, environment): (&Environment, &
         assert!(may_refuse, "{path}: {:?}", environment.check_changes());
         let mut forced = environment.clone();
         for region in environment.regions() {
-            forced.start_over(&region.name);
+            forced.force(&region.name);
         }
         let fixed = [before, &forced].map(|it| lines_of_roots(it, "FIXED_"));
         let is_fixed = fixed[0].iter().any(|line| !fixed[1].contains(line));

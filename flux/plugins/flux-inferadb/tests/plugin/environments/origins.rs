@@ -30,8 +30,6 @@ fn build_names_the_file_that_sets_a_value_and_a_patch_changes_it() {
 
     user.repo.write("patches/qa/controllers.yaml", PATCH);
     user.init("qa");
-    assert!(last_to_set_it().starts_with("release:"), "before `apply`");
-    user.deploy();
     let layer = last_to_set_it();
     assert_eq!(layer, "flux/clusters/qa-fra1/controllers.yaml");
     assert!(

@@ -33,6 +33,7 @@ fn a_merge_alone_changes_no_release_and_plan_compares_two() {
             ".github/scripts/inferadb-qa.sh",
             "environments/qa.yaml",
             "terraform/accounts/qa/main.tf",
+            "terraform/environments/qa/fra1/flux.tf",
             "terraform/environments/qa/fra1/main.tf"
         ]
     );

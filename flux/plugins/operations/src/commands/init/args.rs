@@ -17,8 +17,8 @@ use crate::output::OutputArgs;
 /// Your values go into `environments/ENVIRONMENT.yaml`. The command asks for the values that no
 /// option sets. From that file, `init` generates the Terraform roots, the clusters' folders and CI,
 /// and locks the versions of the providers. `init` creates nothing in the cloud. Run `init` again
-/// after you edit the file or a patch, and commit the result. The folder of a committed region only
-/// gets new image tags and patches: all other changes wait for `apply`.
+/// after you edit the file or a patch, and commit the result. Image tags deploy at the merge, and
+/// all other changes with the region's apply.
 ///
 /// Exit codes: 0 for success, 2 if a value is missing or invalid, or if the release or the
 /// providers cannot be downloaded.
@@ -136,8 +136,8 @@ pub struct InitArgs {
     /// Set any key of the file to a value in YAML; can be repeated. `null` removes the key
     #[arg(long, value_name = "KEY.KEY=VALUE")]
     set: Vec<String>,
-    /// Also change keys that cannot change, such as a CIDR block. The affected regions skip the
-    /// further steps of all changes, so use this option only for regions without a cluster
+    /// Take back a raised version or size that a region never got. In a region without a cluster,
+    /// also change keys that cannot change, such as a CIDR block
     #[arg(long)]
     pub(super) force: bool,
     /// Write no lock files, so that neither Terraform nor the providers are needed

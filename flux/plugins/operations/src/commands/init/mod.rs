@@ -124,8 +124,8 @@ async fn open(root: &Path, args: &InitArgs) -> Result<Draft> {
 }
 
 /// Lets the regions that have no cluster follow the file at once. Flux reads a branch, so none runs
-/// from files that were never committed.
-pub(super) async fn start_over(root: &Path, draft: &mut Draft, is_forced: bool) -> Result<()> {
+/// from files that were never committed. Returns whether any region may run.
+pub(super) async fn start_over(root: &Path, draft: &mut Draft, is_forced: bool) -> Result<bool> {
     let (mut copy, folder) = (draft.clone(), root.to_owned());
     let (copy, environment) = blocking(move || {
         // A repository can be without a commit.
@@ -143,15 +143,18 @@ pub(super) async fn start_over(root: &Path, draft: &mut Draft, is_forced: bool) 
         root,
         branch: BRANCH,
     };
+    let mut may_run = false;
     for (region, file) in environment.deployed_regions() {
         if checkout.has_never_committed(&file).await {
             draft.start_over(region);
+        } else {
+            may_run = true;
         }
     }
     for (region, _) in environment.refusals().filter(|_| is_forced) {
-        draft.start_over(region);
+        draft.force(region);
     }
-    Ok(())
+    Ok(may_run)
 }
 
 fn add_region(draft: &mut Draft, region: &NewRegion) -> Result<Option<String>> {

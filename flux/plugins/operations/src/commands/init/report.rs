@@ -1,6 +1,7 @@
 //! What `init` has changed, and the steps that remain.
 
 use std::fmt::Write as _;
+use std::path::Path;
 
 use inferadb_environment::{Component, Environment, Profile, Region};
 use inferadb_terminal::PAGES;
@@ -29,15 +30,36 @@ impl Outcome {
     ) -> Self {
         Self {
             environment: environment.name().to_owned(),
+            next_steps: next_steps(environment, added, &changed),
             changed,
             deleted,
-            next_steps: next_steps(environment, added),
             is_pending: environment.has_pending_changes(),
         }
     }
 }
 
-fn next_steps(environment: &Environment, added: Option<&Region>) -> Vec<String> {
+/// Says how the merged files reach what runs.
+fn way_to_apply(environment: &Environment, changed: &[String]) -> String {
+    let plugin = format!("`flux inferadb apply {}`", environment.name());
+    if environment.has_pending_changes() {
+        return format!("The clusters change with {plugin}, after the merge.");
+    }
+    let tool = if environment.settings().state_encryption {
+        "tofu"
+    } else {
+        "terraform"
+    };
+    let has_changed = |folder: &String| changed.iter().any(|it| Path::new(it).starts_with(folder));
+    let account = environment.account_folder().filter(has_changed);
+    let first = account.map_or_default(|folder| format!("{folder}, and then in "));
+    format!("After the merge, run {plugin}, or `{tool} apply` in {first}each region's root.")
+}
+
+fn next_steps(
+    environment: &Environment,
+    added: Option<&Region>,
+    changed: &[String],
+) -> Vec<String> {
     let name = environment.name();
     let settings = environment.settings();
     let is_new = added.is_some() && environment.regions().len() == 1;
@@ -51,15 +73,8 @@ fn next_steps(environment: &Environment, added: Option<&Region>) -> Vec<String> 
         return vec![format!("Next, run `flux inferadb bootstrap {name}`.")];
     }
     let Some(added) = added else {
-        let waiting = if environment.has_pending_changes() {
-            format!(" The clusters change with `flux inferadb apply {name}`, after the merge.")
-        } else {
-            format!(
-                " After the merge, a running region changes with `terraform apply` in its root, or \
-                 with `flux inferadb apply {name}`."
-            )
-        };
-        return vec![format!("Next, run `flux inferadb plan {name}`.{waiting}")];
+        let way = way_to_apply(environment, changed);
+        return vec![format!("Next, run `flux inferadb plan {name}`. {way}")];
     };
     if environment.regions().len() == 1 {
         let file = environment.file();
