@@ -51,8 +51,13 @@ impl Environment {
         let mut files = vec![GeneratedFile::new(&tree, file, roles.text())];
         for (folder, cluster) in &clusters {
             let values = role_values(cluster, &roles, active.dns_address);
+            let earlier = migration::Cluster {
+                environment: &cluster.environment,
+                format: cluster.format,
+                has_both_roles: cluster.has_both_roles(),
+            };
             files.extend(
-                migration::with_role(&tree, folder, cluster, &values).unwrap_or_else(|| {
+                migration::with_role(&tree, folder, earlier, &values).unwrap_or_else(|| {
                     let text = header(name) + &role_file(cluster, &values);
                     vec![GeneratedFile::new(
                         &tree,

@@ -56,7 +56,7 @@ impl fmt::Display for Role {
     }
 }
 
-/// What stands for the role in a cluster's Kustomizations.
+/// How the role is written in a cluster's Kustomizations.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum RoleText {
     /// The cluster never becomes a standby.

@@ -4,7 +4,7 @@
 use inferadb_fleet::repository::tree::Tree;
 use serde_json::json;
 
-use crate::cluster_file::ClusterFile;
+use super::Cluster;
 use crate::generated_file::{GeneratedFile, header};
 use crate::names::ROLE_SETTINGS;
 
@@ -18,7 +18,7 @@ pub const ROLE_COMPONENT: &str = "role/settings.yaml";
 pub(super) fn with_role(
     tree: &Tree,
     folder: &str,
-    cluster: &ClusterFile,
+    cluster: Cluster<'_>,
     values: &[(&str, String)],
 ) -> Option<Vec<GeneratedFile>> {
     // A person can have deleted any one of these files.
@@ -26,9 +26,9 @@ pub(super) fn with_role(
         || tree.has_file(&format!("{folder}/{ROLE_SETTINGS}"))
         || tree.has_file(&format!("{folder}/state.yaml"));
     let (_, role) = values.first().filter(|_| !is_current)?;
-    let name = &cluster.environment;
+    let name = cluster.environment;
     let layers = cluster
-        .has_both_roles()
+        .has_both_roles
         .then(|| format!("resources:\n- {role}\n"));
     let component = format!(
         "# The role, from environments/{name}.roles.yaml.

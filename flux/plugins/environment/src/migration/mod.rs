@@ -3,8 +3,8 @@
 //! The environment's file, the deployed values, the roles and `cluster.yaml` have the key `format`.
 //! A file without that key has format 1 or 2. Format 2 only lacks the key, so it is read as it is.
 //! `format_1` has the sign of that format and its migration, `format_3` has the risks that needed no
-//! acceptance until then, `format_4` has the folders that followed the branch, and `steps` has what only the user can migrate. A key that a format has
-//! introduced names that format as `x-format` in its schema.
+//! acceptance until then, `format_4` has the folders that followed the branch, and `steps` has what
+//! only the user can migrate. A key that a format has introduced names that format as `x-format` in its schema.
 //!
 //! `upgrade` writes the environment's file in the current format. A region's deployed values and
 //! its cluster's folder keep their format until `apply` moves that region, because the plugin of
@@ -21,7 +21,6 @@ use std::path::{Path, PathBuf};
 use inferadb_fleet::repository::tree::Tree;
 use serde_json::{Value as Json, json};
 
-use crate::cluster_file::ClusterFile;
 use crate::error::{EnvironmentError, Result};
 use crate::generated_file::GeneratedFile;
 use crate::names::ROLE_SETTINGS;
@@ -40,6 +39,14 @@ const WITHOUT_KEY: u32 = 2;
 /// The file in which a release names the format that its plugin writes.
 const RELEASE_FILE: &str = "flux/templates/format";
 
+/// What decides the files of a cluster's role, from its `cluster.yaml`.
+#[derive(Clone, Copy)]
+pub(crate) struct Cluster<'a> {
+    pub(crate) environment: &'a str,
+    pub(crate) format: Option<u32>,
+    pub(crate) has_both_roles: bool,
+}
+
 /// Returns the file in a cluster's folder that has the role's values.
 pub fn role_settings_file(folder: &Path) -> PathBuf {
     let component = Some(folder.join(ROLE_COMPONENT)).filter(|file| file.exists());
@@ -51,7 +58,7 @@ pub fn role_settings_file(folder: &Path) -> PathBuf {
 pub(crate) fn with_role(
     tree: &Tree,
     folder: &str,
-    cluster: &ClusterFile,
+    cluster: Cluster<'_>,
     values: &[(&str, String)],
 ) -> Option<Vec<GeneratedFile>> {
     let first = format_1::with_role(tree, folder, values).map(|file| vec![file]);
