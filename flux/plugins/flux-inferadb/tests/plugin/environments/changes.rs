@@ -1,5 +1,6 @@
 //! What `init` refuses, what waits for `apply`, and what a pull request's report shows.
 
+use inferadb_environment::KeyChange;
 use serde_json::Value;
 
 use super::user::User;
@@ -166,7 +167,7 @@ fn taking_back_a_size_skips_no_step_of_another_change() {
     user.init(&format!("{smaller} --force"));
     let pending = user.environment().changes("fra1");
     assert_eq!(
-        Vec::from_iter(pending.iter().map(|it| it.key())),
+        Vec::from_iter(pending.iter().map(KeyChange::key)),
         ["dns_record"]
     );
     assert!(has_guard(&user, "fra1"));
