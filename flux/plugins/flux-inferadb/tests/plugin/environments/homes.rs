@@ -134,7 +134,7 @@ fn refuses_what_the_home_cannot_do() {
 #[ignore = "needs kustomize"]
 fn on_digitalocean_buckets_and_records_keep_plain_terraform_away() {
     let user = User::new();
-    let options = "--components monitoring,dashboards,logs --set apps.shop.regions=[fra1]";
+    let options = "--components monitoring,dashboards,logs,postgres --set apps.shop.regions=[fra1]";
     user.init_for_apps("staging", "digitalocean", options);
     user.repo.commit();
     for (option, needs_plugin) in [
