@@ -35,7 +35,9 @@ kms.create_alias(AliasName='alias/{bucket}', TargetKeyId=kms.create_key()['KeyMe
         tree.configure("trial", &json!({ "state_encryption": is_encrypted }));
         let main = "resource \"terraform_data\" \"this\" { input = \"planted-secret\" }\n";
         tree.write(&path, &format!("{header}\n{main}"));
-        tree.write(&format!("terraform/{ROOT}/providers_override.tf"), header);
+        for file in ["providers_override.tf", "flux.tf", "flux_override.tf"] {
+            tree.write(&format!("terraform/{ROOT}/{file}"), header);
+        }
         tree.use_backend("trial", ROOT).await;
         tree.run(ROOT, &["plan", "-out=plan"]).await.succeeds();
         tree.apply(ROOT, &["plan"]).await.succeeds();

@@ -392,7 +392,7 @@ fn is_users(name: &str) -> bool {
     ]
     .iter()
     .any(|start| name.starts_with(start))
-        || parts.iter().any(|part| name.contains(part))
+        || (parts.iter().any(|part| name.contains(part)) && name != "providers_override.tf")
 }
 
 /// Copies a directory without the files of the user.

@@ -61,7 +61,7 @@ async fn files_and_tools() {
     Nothing was changed. [2]
     ");
     laptop.replace("environments/trial.yaml", "127.0.0.0/8", "203.0.113.0/24");
-    assert_snapshot!(refusal(&laptop, TRIAL).await, @"`terraform/environments/trial/nyc1/main.tf` does not match `environments/trial.yaml`. Run `flux inferadb init trial`, and commit the result. [2]");
+    assert_snapshot!(refusal(&laptop, TRIAL).await, @"`environments/trial.applied/nyc1.yaml` does not match `environments/trial.yaml`. Run `flux inferadb init trial`, and commit the result. [2]");
 }
 
 #[tokio::test(flavor = "multi_thread")]

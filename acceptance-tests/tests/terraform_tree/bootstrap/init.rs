@@ -50,15 +50,17 @@ async fn generates_everything_from_one_file() {
       wrote flux/clusters/prod-nyc1/operations.yaml
       wrote flux/clusters/prod-nyc1/release.yaml
       wrote flux/clusters/prod-nyc1/sources.yaml
+      wrote flux/clusters/prod-nyc1/state.yaml
       wrote flux/clusters/prod-nyc1/state/image-tags.yaml
       wrote flux/clusters/prod-nyc1/state/kustomization.yaml
       wrote flux/clusters/prod-nyc1/state/role.yaml
-      wrote flux/clusters/prod-nyc1/state.yaml
       wrote terraform/accounts/production/backend.tf
       wrote terraform/accounts/production/main.tf
+      wrote terraform/accounts/production/providers_override.tf
       wrote terraform/environments/production/nyc1/backend.tf
       wrote terraform/environments/production/nyc1/flux.tf
       wrote terraform/environments/production/nyc1/main.tf
+      wrote terraform/environments/production/nyc1/providers_override.tf
       wrote .flux-inferadb.yaml
       wrote .gitignore
       wrote renovate.json
@@ -115,8 +117,11 @@ async fn validate_finds_each_stale_file() {
     laptop.replace(file, "127.0.0.0/8", "203.0.113.0/24");
     assert_eq!(
         stale_files(&laptop, "trial-nyc1").await,
-        [variables],
-        "the cluster's folder waits for `apply`"
+        [
+            "environments/trial.applied/nyc1.yaml",
+            "flux/clusters/trial-nyc1/cluster-settings.yaml",
+            variables
+        ]
     );
     laptop.run("flux inferadb init trial").await.succeeds();
 

@@ -95,11 +95,12 @@ async fn a_root_takes_the_users_terraform() {
     assert!(state.contains("inferadb_cluster"));
     assert_plain_terraform_waits_for_flux(&laptop).await;
 
-    let force = "flux inferadb init trial --force --set regions.nyc1.talos_patches=until-v1.13";
-    let plan = format!("{force} && terraform -chdir={ROOT} plan -refresh=false -no-color");
+    let force = "flux inferadb init trial --force --with foundationdb";
+    let plan =
+        format!("{force} && cd {ROOT} && terraform get && terraform plan -refresh=false -no-color");
     let output = laptop.run(&plan).await.output;
     assert!(
-        output.contains("`FIXED_TALOS_PATCHES` cannot change"),
+        output.contains("`FIXED_COMPONENTS` cannot change"),
         "{output}"
     );
 }
