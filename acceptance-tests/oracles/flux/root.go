@@ -67,6 +67,14 @@ func applyPatches(object map[string]any, patches []any) (*unstructured.Unstructu
 	return ssautil.ReadObject(bytes.NewReader(encoded))
 }
 
+func readManifests(file string) ([]*unstructured.Unstructured, error) {
+	content, err := os.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	return ssautil.ReadObjects(bytes.NewReader(content))
+}
+
 // findInstance returns the FluxInstance in a cluster's folder.
 func findInstance(folder string) (*unstructured.Unstructured, error) {
 	files, err := filepath.Glob(filepath.Join(folder, "flux-system", "*.yaml"))
@@ -74,11 +82,7 @@ func findInstance(folder string) (*unstructured.Unstructured, error) {
 		return nil, err
 	}
 	for _, file := range files {
-		content, err := os.ReadFile(file)
-		if err != nil {
-			return nil, err
-		}
-		objects, err := ssautil.ReadObjects(bytes.NewReader(content))
+		objects, err := readManifests(file)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}

@@ -60,7 +60,8 @@ type clusterWalk struct {
 }
 
 func (w *clusterWalk) run(ctx context.Context) error {
-	instance, err := findInstance(filepath.Join(w.source, clustersFolder, w.cluster))
+	folder := filepath.Join(w.source, clustersFolder, w.cluster)
+	instance, err := findInstance(folder)
 	if err != nil {
 		return err
 	}
@@ -70,6 +71,14 @@ func (w *clusterWalk) run(ctx context.Context) error {
 	}
 	w.seen = map[string]bool{}
 	w.enqueue(root)
+	// The root can need the ConfigMap of this child, so `bootstrap` creates the first one.
+	state, err := readManifests(filepath.Join(folder, "state.yaml"))
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return err
+	}
+	for _, kustomization := range state {
+		w.enqueue(kustomization)
+	}
 	// Failed builds are retried as long as others succeed, since these may add missing ConfigMaps.
 	var failures []error
 	for progress := true; progress && len(w.queue) > 0; {
