@@ -28,6 +28,7 @@ locals {
   }
 }
 
+# tflint-ignore: terraform_required_providers
 resource "inferadb_flux" "this" {
   cluster_id = [module.cluster.id, module.services, module.backup, module.etcd_snapshots][0] # waits for the roles and buckets
 

@@ -3,6 +3,7 @@
 use inferadb_fleet::release::REVISION;
 use serde_json::{Value as Json, json};
 
+use super::providers::FOR_TFLINT;
 use super::resources;
 use crate::changes::fixed_values;
 use crate::deployed::applied_file;
@@ -69,7 +70,8 @@ pub(super) fn resource(environment: &Environment, region: &Region) -> Option<Bod
     let own = (environment.name(), environment.settings());
     let fixed = fixed_values(&current.values, &region.name, own).into_iter();
     let locals = Body::of(&json!({ "fixed_keys": fixed.map(variable).collect::<Json>() }));
-    Some(Body::new().block("locals", locals).block(FLUX_HEADER, body))
+    let header = format!("{FOR_TFLINT}\n{FLUX_HEADER}");
+    Some(Body::new().block("locals", locals).block(&header, body))
 }
 
 /// Returns a key and its value in the form of Flux' variables.

@@ -23,7 +23,7 @@ const LOCAL_VERSIONS: &str = if env!("CARGO_PKG_VERSION_PRE").is_empty() {
 };
 
 /// TFLint looks for `required_providers` in no override file.
-const FOR_TFLINT: &str = "# tflint-ignore: terraform_required_providers";
+pub(super) const FOR_TFLINT: &str = "# tflint-ignore: terraform_required_providers";
 
 /// An entry of `required_providers`, and its block.
 pub(super) struct Provider {
