@@ -95,9 +95,9 @@ async fn a_root_takes_the_users_terraform() {
     assert!(state.contains("inferadb_cluster"));
     assert_plain_terraform_waits_for_flux(&laptop).await;
 
-    let force = "flux inferadb init trial --force --with foundationdb";
-    let plan =
-        format!("{force} && cd {ROOT} && terraform get && terraform plan -refresh=false -no-color");
+    let force = "flux inferadb init trial --force --with foundationdb \
+                 --set 'database={redundancy: single, volume_size: 8Gi}'";
+    let plan = format!("{force} && terraform -chdir={ROOT} plan -refresh=false -no-color");
     let output = laptop.run(&plan).await.output;
     assert!(
         output.contains("`FIXED_COMPONENTS` cannot change"),
