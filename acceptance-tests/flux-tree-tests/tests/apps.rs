@@ -339,8 +339,7 @@ fn flagger_does_not_copy_the_cluster_file_or_the_client_certificate() {
 fn a_standby_cluster_has_only_the_secrets_of_engine_and_control() {
     let objects = built_objects();
     for cluster in clusters() {
-        let active = find(objects, cluster, "ConfigMap", "cluster-settings")["data"]["DATABASE_ROLE"]
-            == "active";
+        let active = setting(cluster, "DATABASE_ROLE") == "active";
         let apps = || {
             objects
                 .iter()

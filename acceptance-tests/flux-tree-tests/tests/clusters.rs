@@ -173,6 +173,7 @@ fn flux_builds_every_kustomization_of_every_cluster() {
             .collect();
         let expected = BTreeSet::from([
             "apps",
+            "cluster-state",
             "configs",
             "controllers",
             "database",
@@ -198,7 +199,8 @@ fn kustomizations_use_the_paths_and_source_of_their_cluster() {
             .to_owned();
         let path = built.object["spec"]["path"].as_str().unwrap();
         assert!(
-            path.split('/').any(|part| part == environment),
+            path.split('/')
+                .any(|part| part == environment || part == built.cluster),
             "{}: {} has the path {path}",
             built.cluster,
             built.name()

@@ -67,7 +67,8 @@ fn one_setting_names_the_images_and_allows_them() {
             .as_object_mut()
             .unwrap()
             .remove("decryption");
-        json!({"kustomization": kustomization, "objects": settings.to_string()})
+        let state = find(built_objects(), cluster, "ConfigMap", "cluster-state");
+        json!({"kustomization": kustomization, "objects": [settings, state]})
     };
     let jobs: Vec<Json> = clusters()
         .map(|cluster| (cluster, "apps"))

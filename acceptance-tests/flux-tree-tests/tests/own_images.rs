@@ -39,15 +39,23 @@ fn build(cluster: &str, more: &[(&str, Json)]) -> Vec<Json> {
             .unwrap_or_else(|| panic!("{answer}"))
             .clone()
     };
-    let root = objects(json!({"kustomization": {
-        "apiVersion": "kustomize.toolkit.fluxcd.io/v1",
-        "kind": "Kustomization",
-        "metadata": {"name": "flux-system", "namespace": "flux-system"},
-        "spec": {"path": format!("flux/clusters/{cluster}")},
-    }}));
-    let settings = named(&root, "cluster-settings").to_string();
+    let [root, state] = ["", "/state"].map(|folder| {
+        objects(json!({"kustomization": {
+            "apiVersion": "kustomize.toolkit.fluxcd.io/v1",
+            "kind": "Kustomization",
+            "metadata": {"name": "flux-system", "namespace": "flux-system"},
+            "spec": {"path": format!("flux/clusters/{cluster}{folder}")},
+        }}))
+    });
+    let settings = [
+        named(&root, "cluster-settings"),
+        named(&state, "cluster-state"),
+    ];
+    let role = setting(cluster, "DATABASE_ROLE");
     let layers = ["configs", "apps"].map(|name| {
-        let mut kustomization = named(&root, name).clone();
+        let text = named(&root, name).to_string();
+        let mut kustomization: Json =
+            serde_json::from_str(&text.replace("${DATABASE_ROLE}", &role)).unwrap();
         kustomization["spec"]
             .as_object_mut()
             .unwrap()

@@ -59,7 +59,7 @@ fn build_database(cluster: &str, settings: &Json) -> Vec<Json> {
     .into();
     let answer = answers_for(
         repository(),
-        &[json!({"kustomization": kustomization, "objects": settings.to_string()})],
+        &[json!({"kustomization": kustomization, "objects": [settings, find(built_objects(), cluster, "ConfigMap", "cluster-state")]})],
     )
     .remove(0);
     answer["objects"]

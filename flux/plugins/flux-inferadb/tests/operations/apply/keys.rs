@@ -247,6 +247,8 @@ fn the_check_of_its_branch_fails_after_a_revert() {
     let check = || {
         workspace
             .shell("git fetch -q origin && git merge -q --no-ff --no-edit origin/apply/prod-sfo1");
+        // After the revert, the check first asks for this.
+        production.run("init production").exits(0);
         let run = production.run("plan production sfo1 --offline --base HEAD^1");
         workspace.shell("git reset -q --hard HEAD^1");
         run
