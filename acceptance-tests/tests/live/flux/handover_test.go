@@ -86,16 +86,22 @@ func TestHandover(t *testing.T) {
 	awaitStandby("3")
 }
 
-// versions returns the identity and the generation of each object that a layer has applied.
+// versions returns the identity and the generation of each object that a layer has applied, and the identity of each pod.
 func (c *cluster) versions() map[string]version {
 	versions := map[string]version{}
 	for _, kustomization := range c.list(kustomizationKind) {
 		for _, o := range c.appliedBy(kustomization) {
 			current := version{uid: o.text("metadata", "uid")}
-			if kustomization.name() != fluxNamespace {
+			// An EndpointSlice only inherits the labels of its Service, and follows the pods late.
+			if kustomization.name() != fluxNamespace && o.text("kind") != "EndpointSlice" {
 				current.generation = fmt.Sprint(o.generation())
 			}
 			versions[o.id()] = current
+		}
+	}
+	for _, pod := range c.list("Pod") {
+		if pod.text("metadata", "deletionTimestamp") == "" && pod.text("metadata", "labels", "job-name") == "" {
+			versions[pod.id()] = version{uid: pod.text("metadata", "uid")}
 		}
 	}
 	return versions
