@@ -33,7 +33,8 @@ fn the_instances_of_flux_differ_only_in_their_sync() {
             .as_array_mut()
             .unwrap();
         patches.retain(|patch| patch["target"]["kind"] != sync["kind"]);
-        patches.retain(|patch| patch["target"]["kind"] != "Kustomization");
+        let root = serde_json::json!({ "kind": "Kustomization", "name": "flux-system" });
+        patches.retain(|patch| patch["target"] != root);
         // `privileges.rs` checks the patch that moves all controllers to the control plane.
         patches.retain(|patch| patch["target"] != serde_json::json!({ "kind": "Deployment" }));
         // Only the component `slack` needs notification-controller.
@@ -198,9 +199,12 @@ fn kustomizations_use_the_paths_and_source_of_their_cluster() {
             .unwrap()
             .to_owned();
         let path = built.object["spec"]["path"].as_str().unwrap();
+        let is_own = match built.name() {
+            "cluster-state" => path == format!("./flux/clusters/{}/state", built.cluster),
+            _ => path.split('/').any(|part| part == environment),
+        };
         assert!(
-            path.split('/')
-                .any(|part| part == environment || part == built.cluster),
+            is_own,
             "{}: {} has the path {path}",
             built.cluster,
             built.name()
