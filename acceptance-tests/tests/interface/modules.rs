@@ -36,6 +36,13 @@ fn add_module(folder: &Path, lines: &mut Lines) {
         lines.add(&path, value("default").map(text_of).as_deref());
         add_type(&path, value("type").unwrap(), lines);
     }
+    // That module has the types of inputs that its parent takes as `any`.
+    let nodes = fs::read_to_string(folder.join("nodes/variables.tf")).unwrap_or_default();
+    for variable in nodes.parse::<Body>().unwrap().get_blocks("variable") {
+        let path = format!("{module} input {}", variable.labels[0].as_str());
+        let ty = variable.body.get_attribute("type").unwrap();
+        add_type(&path, &ty.value, lines);
+    }
     for found in MAP_KEYS.captures_iter(&text) {
         let (_, [path, keys]) = found.extract();
         for key in keys.split('"').skip(1).step_by(2) {

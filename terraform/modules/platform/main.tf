@@ -28,39 +28,6 @@ locals {
       "secret-store/engine"  = tomap({ private_key = "ed25519" })
     } : {},
   )
-
-  control_plane_keys = [
-    # BEGIN control_plane, which `make docs` derives from the provider
-    "config_patches",
-    "count",
-    "disk_size",
-    "disk_type",
-    "machine_type",
-    "zones",
-    # END control_plane
-  ]
-
-  worker_pool_keys = [
-    "order",
-    # BEGIN worker_pool, which `make docs` derives from the provider
-    "annotations",
-    "autoscaling",
-    "config_patches",
-    "count",
-    "disk_size",
-    "disk_type",
-    "extensions",
-    "labels",
-    "machine_type",
-    "max_surge",
-    "max_unavailable",
-    "schematic_id",
-    "spot",
-    "taints",
-    "talos_version",
-    "zones",
-    # END worker_pool
-  ]
 }
 
 module "patches" {

@@ -150,7 +150,7 @@ variable "kubernetes_version" {
   type        = string
 }
 
-# With an `object` type, Terraform would drop a misspelled key. The module `talos-cluster` checks the types of these two.
+# The module `talos-cluster` checks the keys and the types of these two.
 variable "control_plane" {
   description = "Control-plane nodes, with the keys of this variable in the module `talos-cluster`."
   type        = any
@@ -158,8 +158,8 @@ variable "control_plane" {
   nullable    = false
 
   validation {
-    condition     = try(length(setsubtract(keys(var.control_plane), local.control_plane_keys)) == 0, false)
-    error_message = "`control_plane` must be an object with some of the keys `${join("`, `", sort(local.control_plane_keys))}`."
+    condition     = can(keys(var.control_plane))
+    error_message = "`control_plane` must be an object, such as `{ count = 3 }`."
   }
 }
 
@@ -170,8 +170,8 @@ variable "worker_pools" {
   nullable    = false
 
   validation {
-    condition     = try(alltrue([for name in keys(var.worker_pools) : length(setsubtract(keys(var.worker_pools[name]), local.worker_pool_keys)) == 0]), false)
-    error_message = "`worker_pools` must map each name to an object with some of the keys `${join("`, `", sort(local.worker_pool_keys))}`."
+    condition     = can([for name in keys(var.worker_pools) : keys(var.worker_pools[name])])
+    error_message = "`worker_pools` must map each name to an object, such as `{ general = { count = 3 } }`."
   }
 
   validation {

@@ -1,8 +1,34 @@
+module "nodes" {
+  source = "./nodes"
+
+  control_plane = var.control_plane
+  worker_pools  = var.worker_pools
+}
+
 locals {
   # Sorted by `order` and name: Terraform compares the blocks of a plan by position.
   pool_names = [
-    for key in sort([for name, pool in var.worker_pools : format("%04d %s", pool.order, name)]) : split(" ", key)[1]
+    for key in sort([for name, pool in module.nodes.worker_pools : format("%04d %s", pool.order, name)]) : split(" ", key)[1]
   ]
+
+  node_objects = concat(
+    [{ path = "control_plane", given = var.control_plane, typed = module.nodes.control_plane }],
+    [for name, pool in module.nodes.worker_pools : { path = "worker_pools.${name}", given = var.worker_pools[name], typed = pool }],
+    [
+      for pair in setproduct(keys(var.worker_pools), ["autoscaling", "spot"]) : {
+        path  = "worker_pools.${pair[0]}.${pair[1]}"
+        given = var.worker_pools[pair[0]][pair[1]]
+        typed = module.nodes.worker_pools[pair[0]][pair[1]]
+      } if module.nodes.worker_pools[pair[0]][pair[1]] != null
+    ],
+  )
+
+  unknown_key_errors = flatten([
+    for it in local.node_objects : [
+      for key in keys(it.given) : "`${it.path}` has the unknown key `${key}`. It only takes the keys `${join("`, `", keys(it.typed))}`."
+      if !contains(keys(it.typed), key)
+    ]
+  ])
 }
 
 resource "inferadb_cluster" "this" {
@@ -30,15 +56,15 @@ resource "inferadb_cluster" "this" {
   }
 
   control_plane {
-    count             = var.control_plane.count
-    machine_type      = var.control_plane.machine_type
+    count             = module.nodes.control_plane.count
+    machine_type      = module.nodes.control_plane.machine_type
     config_patches_wo = var.control_plane_config_patches_wo
 
     # BEGIN control_plane, which `make docs` derives from the provider
-    config_patches = var.control_plane.config_patches
-    disk_size      = var.control_plane.disk_size
-    disk_type      = var.control_plane.disk_type
-    zones          = var.control_plane.zones
+    config_patches = module.nodes.control_plane.config_patches
+    disk_size      = module.nodes.control_plane.disk_size
+    disk_type      = module.nodes.control_plane.disk_type
+    zones          = module.nodes.control_plane.zones
     # END control_plane
   }
 
@@ -47,26 +73,26 @@ resource "inferadb_cluster" "this" {
 
     content {
       name              = worker_pool.value
-      machine_type      = var.worker_pools[worker_pool.value].machine_type
-      labels            = merge({ "inferadb.com/pool" = worker_pool.value }, var.worker_pools[worker_pool.value].labels)
+      machine_type      = module.nodes.worker_pools[worker_pool.value].machine_type
+      labels            = merge({ "inferadb.com/pool" = worker_pool.value }, module.nodes.worker_pools[worker_pool.value].labels)
       config_patches_wo = lookup(var.worker_pool_config_patches_wo, worker_pool.value, null)
 
       # BEGIN worker_pool, which `make docs` derives from the provider
-      annotations     = var.worker_pools[worker_pool.value].annotations
-      config_patches  = var.worker_pools[worker_pool.value].config_patches
-      count           = var.worker_pools[worker_pool.value].count
-      disk_size       = var.worker_pools[worker_pool.value].disk_size
-      disk_type       = var.worker_pools[worker_pool.value].disk_type
-      extensions      = var.worker_pools[worker_pool.value].extensions
-      max_surge       = var.worker_pools[worker_pool.value].max_surge
-      max_unavailable = var.worker_pools[worker_pool.value].max_unavailable
-      schematic_id    = var.worker_pools[worker_pool.value].schematic_id
-      taints          = var.worker_pools[worker_pool.value].taints
-      talos_version   = var.worker_pools[worker_pool.value].talos_version
-      zones           = var.worker_pools[worker_pool.value].zones
+      annotations     = module.nodes.worker_pools[worker_pool.value].annotations
+      config_patches  = module.nodes.worker_pools[worker_pool.value].config_patches
+      count           = module.nodes.worker_pools[worker_pool.value].count
+      disk_size       = module.nodes.worker_pools[worker_pool.value].disk_size
+      disk_type       = module.nodes.worker_pools[worker_pool.value].disk_type
+      extensions      = module.nodes.worker_pools[worker_pool.value].extensions
+      max_surge       = module.nodes.worker_pools[worker_pool.value].max_surge
+      max_unavailable = module.nodes.worker_pools[worker_pool.value].max_unavailable
+      schematic_id    = module.nodes.worker_pools[worker_pool.value].schematic_id
+      taints          = module.nodes.worker_pools[worker_pool.value].taints
+      talos_version   = module.nodes.worker_pools[worker_pool.value].talos_version
+      zones           = module.nodes.worker_pools[worker_pool.value].zones
 
       dynamic "autoscaling" {
-        for_each = var.worker_pools[worker_pool.value].autoscaling[*]
+        for_each = module.nodes.worker_pools[worker_pool.value].autoscaling[*]
 
         content {
           max = autoscaling.value.max
@@ -75,7 +101,7 @@ resource "inferadb_cluster" "this" {
       }
 
       dynamic "spot" {
-        for_each = var.worker_pools[worker_pool.value].spot[*]
+        for_each = module.nodes.worker_pools[worker_pool.value].spot[*]
 
         content {
           instance_types = spot.value.instance_types
@@ -204,4 +230,11 @@ resource "inferadb_cluster" "this" {
     }
   }
   # END attributes
+
+  lifecycle {
+    precondition {
+      condition     = length(local.unknown_key_errors) == 0
+      error_message = join("\n", local.unknown_key_errors)
+    }
+  }
 }

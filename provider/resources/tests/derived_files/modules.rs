@@ -25,42 +25,22 @@ const REMOVED: [[&str; 3]; 1] = [[
 #[test]
 fn each_variable_matches_its_attribute() {
     let nodes = [
-        ("control_plane", "var.control_plane"),
-        ("worker_pool", "var.worker_pools[worker_pool.value]"),
+        ("control_plane", "module.nodes.control_plane"),
+        (
+            "worker_pool",
+            "module.nodes.worker_pools[worker_pool.value]",
+        ),
     ];
     derive("talos-cluster", "inferadb_cluster", &nodes);
     derive("fdb-backup", "inferadb_fdb_backup", &[]);
     derive("region", "inferadb_region", &[]);
 }
 
-/// The module `platform` takes the nodes as `any`, so that it can refuse a misspelled key.
-#[test]
-fn the_platform_knows_each_key_of_nodes() {
-    let cluster: Body = read("terraform/modules/talos-cluster/main.tf")
-        .parse()
-        .unwrap();
-    let cluster = &cluster.get_blocks("resource").next().unwrap().body;
-    let path = "terraform/modules/platform/main.tf";
-    let mut main = read(path);
-    for name in ["control_plane", "worker_pool"] {
-        let (_, block) = nested_bodies(cluster)
-            .find(|(other, _)| *other == name)
-            .unwrap();
-        let attributes = block.attributes().map(|attribute| attribute.key.as_str());
-        let mut keys: BTreeSet<&str> = attributes.collect();
-        keys.extend(nested_bodies(block).map(|(key, _)| key));
-        // A pool's name is its key in the map, and a write-only value needs a variable of its own.
-        keys.retain(|key| *key != "name" && !key.ends_with("_wo"));
-        let lines = keys.iter().flat_map(|key| ["\"", key, "\",\n"]);
-        main = with_section(&main, name, &lines.collect::<String>());
-    }
-    assert_up_to_date(path, &main);
-}
-
-/// `blocks` are set partly by hand. Each has the expression for the object with its other values.
+/// `blocks` are set partly by hand. Each has the expression for the object with its other values,
+/// and its type is in the module `nodes`.
 fn derive(module: &str, resource: &str, blocks: &[(&str, &str)]) {
     let paths = ["main", "variables"].map(|file| format!("terraform/modules/{module}/{file}.tf"));
-    let [mut main, mut variables] = paths.each_ref().map(|path| read(path));
+    let [mut main, variables] = paths.each_ref().map(|path| read(path));
     let sections = blocks.iter().map(|(name, _)| *name).chain([TOP_LEVEL]);
     let by_hand = sections.fold(main.clone(), |text, name| with_section(&text, name, ""));
     let by_hand: Body = by_hand.parse().unwrap();
@@ -71,11 +51,13 @@ fn derive(module: &str, resource: &str, blocks: &[(&str, &str)]) {
         let (_, body) = nested_bodies(by_hand).find(|(it, _)| it == name).unwrap();
         let rest = without(&schema.blocks[*name].block, body);
         main = with_section(&main, name, &assignments(&rest, source));
-        variables = with_section(&variables, name, &fields(name, &rest));
+        let path = format!("terraform/modules/{module}/nodes/variables.tf");
+        let types = with_section(&read(&path), name, &fields(name, &rest));
+        assert_up_to_date(&path, &types);
     }
     let rest = without(&schema, by_hand);
     main = with_section(&main, TOP_LEVEL, &assignments(&rest, "var"));
-    variables = with_section(&variables, TOP_LEVEL, &declarations(&rest));
+    let variables = with_section(&variables, TOP_LEVEL, &declarations(&rest));
     assert_up_to_date(&paths[0], &main);
     assert_up_to_date(&paths[1], &variables);
 }

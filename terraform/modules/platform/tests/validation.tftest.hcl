@@ -57,11 +57,11 @@ run "refuses_a_misspelled_key" {
   expect_failures = [var.flux]
 }
 
-run "refuses_a_misspelled_key_of_nodes" {
+run "refuses_nodes_that_are_no_objects" {
   command = plan
   variables {
-    control_plane = { cuont = 1 }
-    worker_pools  = { general = { count = 1, taint = ["dedicated:NoSchedule"] } }
+    control_plane = 3
+    worker_pools  = { general = 3 }
   }
   expect_failures = [var.control_plane, var.worker_pools]
 }
