@@ -11,11 +11,11 @@ use tonic::Status;
 
 use super::grpc::Reply;
 use super::installation;
-use super::{Call, Client, apply_config, cosi, machine, split_path};
+use super::{Call, apply_config, cosi, machine, split_path};
 use crate::nodes::config::ConfigError;
 use crate::nodes::versions;
 
-pub(super) async fn answer(call: Call, client: &Client) -> Result<Reply, Status> {
+pub(super) async fn answer(call: Call) -> Result<Reply, Status> {
     let (service, method) = split_path(&call.path)?;
     match service {
         "cosi.resource.State" if cosi::METHODS.contains(&method) => cosi::answer(&call, method),
@@ -23,7 +23,7 @@ pub(super) async fn answer(call: Call, client: &Client) -> Result<Reply, Status>
             messages: vec![Disks::default()],
         })),
         "machine.MachineService" => match method {
-            "ApplyConfiguration" => apply(&call, client.clone()).await,
+            "ApplyConfiguration" => apply(&call).await,
             "Version" if versions::minor(&call.talos()) >= 14 => {
                 machine::answer(&call, method).await
             }
@@ -46,7 +46,7 @@ pub(super) async fn answer(call: Call, client: &Client) -> Result<Reply, Status>
     }
 }
 
-async fn apply(call: &Call, client: Client) -> Result<Reply, Status> {
+async fn apply(call: &Call) -> Result<Reply, Status> {
     let request: ApplyConfigurationRequest = call.decode()?;
     let unsupported = match Mode::try_from(request.mode) {
         Ok(Mode::Reboot | Mode::Auto | Mode::Try) => None,
@@ -75,7 +75,7 @@ async fn apply(call: &Call, client: Client) -> Result<Reply, Status> {
         "Dry run summary:\nNode is running in maintenance mode and does not have a config yet."
             .clone_into(&mut answer.mode_details);
     } else {
-        let runtime = Arc::clone(&call.runtime);
+        let (runtime, client) = (Arc::clone(&call.runtime), call.client.clone());
         let id = call.id.clone();
         let boot = call.boot;
         call.runtime.spawn_until_terminated(&call.id, async move {

@@ -37,6 +37,7 @@ use proto::talos::machine::{
     ApplyConfigurationRequest, ImagePullRequest, ReadRequest, UpgradeRequest,
 };
 use serde_json::{Value, json};
+use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 use tonic::{Code, Status};
 
@@ -64,6 +65,8 @@ struct Client {
     close: CancellationToken,
     /// Closes the connection after its calls have been answered.
     drain: CancellationToken,
+    /// Reports each new call.
+    calls: Arc<Notify>,
 }
 
 impl Client {
@@ -72,6 +75,12 @@ impl Client {
     async fn close_gracefully(&self) {
         self.drain.cancel();
         let _ = tokio::time::timeout(Duration::from_secs(5), self.close.cancelled()).await;
+    }
+
+    /// Waits until the client calls again or leaves, and so no longer waits for an answer.
+    async fn moves_on(&self) {
+        let next_call = self.close.run_until_cancelled(self.calls.notified());
+        let _ = tokio::time::timeout(Duration::from_secs(1), next_call).await;
     }
 }
 
@@ -85,6 +94,7 @@ struct Call {
     path: String,
     message: Bytes,
     roles: Roles,
+    client: Client,
 }
 
 impl Call {
@@ -141,6 +151,7 @@ async fn serve(
     client: Client,
     request: Request<Incoming>,
 ) -> Response<Body> {
+    client.calls.notify_waiters();
     let (parts, body) = request.into_parts();
     let path = parts.uri.path().to_owned();
     let is_upload = path.ends_with("/EtcdRecover");
@@ -235,9 +246,10 @@ async fn answer_route(
                 path,
                 message,
                 roles,
+                client: client.clone(),
             };
             if client.maintenance {
-                maintenance::answer(call, client).await
+                maintenance::answer(call).await
             } else {
                 answer(call).await
             }

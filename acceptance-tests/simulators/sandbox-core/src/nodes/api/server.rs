@@ -58,6 +58,7 @@ async fn serve(runtime: Arc<Runtime>, id: String, stream: TcpStream) {
         organizations: Arc::new(organizations),
         close: close.clone(),
         drain: drain.clone(),
+        calls: Arc::default(),
     };
     let service = service_fn(move |request| {
         let call = super::serve(Arc::clone(&runtime), id.clone(), client.clone(), request);

@@ -1,5 +1,7 @@
 //! Reboot, shutdown and reset.
 
+use std::sync::Arc;
+
 use proto::talos::machine as wire;
 use proto::talos::machine::reboot_request::Mode;
 use proto::talos::machine::reset_request::WipeMode;
@@ -98,7 +100,14 @@ pub(super) fn reset(call: &Call) -> Result<Reply, Status> {
             }
         }
     });
-    call.shut_down(request.reboot);
+    // A real reset takes long enough for its answer to arrive. The scaled time does not, if the
+    // computer is busy.
+    let (runtime, client) = (Arc::clone(&call.runtime), call.client.clone());
+    let (id, boot) = (call.id.clone(), call.boot);
+    call.runtime.spawn_until_terminated(&call.id, async move {
+        client.moves_on().await;
+        runtime.shut_down(&id, boot, request.reboot).await;
+    });
     let message = wire::Reset {
         metadata: None,
         actor_id: uuid(),
