@@ -7,7 +7,7 @@ use serde_json::{Value as Json, json};
 use test_support::repository;
 
 use crate::apps::{SERVICES, find, list, table};
-use crate::oracle::answers_for;
+use crate::oracle::{answers_for, layer_job};
 use crate::tree::{built_objects, clusters, setting};
 
 const PAGE: &str = "docs/deploy/images.md";
@@ -62,13 +62,9 @@ fn one_setting_names_the_images_and_allows_them() {
         let mut settings = find(built_objects(), cluster, "ConfigMap", "cluster-settings").clone();
         settings["data"]["IMAGE_REPOSITORY"] = "example.com/fork".into();
         settings["data"]["FDB_AGENT_REPOSITORY"] = "example.com/agent".into();
-        let mut kustomization = find(built_objects(), cluster, "Kustomization", name).clone();
-        kustomization["spec"]
-            .as_object_mut()
-            .unwrap()
-            .remove("decryption");
+        let layer = find(built_objects(), cluster, "Kustomization", name).clone();
         let state = find(built_objects(), cluster, "ConfigMap", "cluster-state");
-        json!({"kustomization": kustomization, "objects": [settings, state]})
+        layer_job(layer, [&settings, state])
     };
     let jobs: Vec<Json> = clusters()
         .map(|cluster| (cluster, "apps"))

@@ -55,6 +55,20 @@ pub(crate) fn answers_for(source: &Path, jobs: &[Json]) -> Vec<Json> {
     test_support::oracle::ask("flux-oracle", &jobs)
 }
 
+/// Returns the job for a layer, with its ConfigMaps `cluster-settings` and `cluster-state`. The
+/// oracle has no key to decrypt with.
+pub(crate) fn layer_job(mut layer: Json, config_maps: [&Json; 2]) -> Json {
+    layer["spec"].as_object_mut().unwrap().remove("decryption");
+    json!({"kustomization": layer, "objects": config_maps})
+}
+
+/// Returns the objects of a job that must succeed.
+pub(crate) fn objects_of(source: &Path, job: Json) -> Vec<Json> {
+    let answer = answers_for(source, &[job]).remove(0);
+    let objects = answer["objects"].as_array();
+    objects.unwrap_or_else(|| panic!("{answer}")).clone()
+}
+
 #[test]
 #[ignore = "needs flux-oracle"]
 fn answers_with_the_objects_that_the_controller_applies() {

@@ -5,7 +5,7 @@ use serde_json::{Value as Json, json};
 use test_support::repository;
 
 use crate::apps::list;
-use crate::oracle::answers_for;
+use crate::oracle::{layer_job, objects_of};
 use crate::tree::setting;
 
 const REPOSITORY: &str = "registry.example.com:5000/acme/team";
@@ -32,13 +32,7 @@ fn build(cluster: &str, more: &[(&str, Json)]) -> Vec<Json> {
     for file in draft.environment().unwrap().generated_files().unwrap() {
         file.write(copy.path()).unwrap();
     }
-    let objects = |job: Json| {
-        let answer = answers_for(copy.path(), &[job]).remove(0);
-        answer["objects"]
-            .as_array()
-            .unwrap_or_else(|| panic!("{answer}"))
-            .clone()
-    };
+    let objects = |job: Json| objects_of(copy.path(), job);
     let [root, state] = ["", "/state"].map(|folder| {
         objects(json!({"kustomization": {
             "apiVersion": "kustomize.toolkit.fluxcd.io/v1",
@@ -54,13 +48,8 @@ fn build(cluster: &str, more: &[(&str, Json)]) -> Vec<Json> {
     let role = setting(cluster, "DATABASE_ROLE");
     let layers = ["configs", "apps"].map(|name| {
         let text = named(&root, name).to_string();
-        let mut kustomization: Json =
-            serde_json::from_str(&text.replace("${DATABASE_ROLE}", &role)).unwrap();
-        kustomization["spec"]
-            .as_object_mut()
-            .unwrap()
-            .remove("decryption");
-        objects(json!({"kustomization": kustomization, "objects": settings}))
+        let layer = serde_json::from_str(&text.replace("${DATABASE_ROLE}", &role)).unwrap();
+        objects(layer_job(layer, settings))
     });
     layers.concat()
 }

@@ -9,7 +9,7 @@ use test_support::resources::{
 };
 
 use crate::apps::{find, list};
-use crate::oracle::answers_for;
+use crate::oracle::{layer_job, objects_of};
 use crate::tree::{built_objects, clusters, is_full_size, region_of, setting};
 
 fn environment_of_size(cluster: &str, size: &str) -> Environment {
@@ -45,10 +45,6 @@ fn room(environment: &Environment, cluster: &str, pool: &str, resource: &str) ->
 /// Builds the Kustomization `database` of a cluster with another ConfigMap `cluster-settings`.
 fn build_database(cluster: &str, settings: &Json) -> Vec<Json> {
     let mut kustomization = find(built_objects(), cluster, "Kustomization", "database").clone();
-    kustomization["spec"]
-        .as_object_mut()
-        .unwrap()
-        .remove("decryption");
     let committed = format!("../modes/{}", setting(cluster, "FDB_REDUNDANCY_MODE"));
     let components = kustomization["spec"]["components"].as_array_mut().unwrap();
     let mode = components.iter_mut().find(|it| **it == committed).unwrap();
@@ -57,15 +53,8 @@ fn build_database(cluster: &str, settings: &Json) -> Vec<Json> {
         settings["data"]["FDB_REDUNDANCY_MODE"].as_str().unwrap()
     )
     .into();
-    let answer = answers_for(
-        repository(),
-        &[json!({"kustomization": kustomization, "objects": [settings, find(built_objects(), cluster, "ConfigMap", "cluster-state")]})],
-    )
-    .remove(0);
-    answer["objects"]
-        .as_array()
-        .unwrap_or_else(|| panic!("{answer}"))
-        .clone()
+    let state = find(built_objects(), cluster, "ConfigMap", "cluster-state");
+    objects_of(repository(), layer_job(kustomization, [settings, state]))
 }
 
 fn database(objects: &[Json]) -> &Json {

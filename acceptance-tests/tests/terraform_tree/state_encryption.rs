@@ -1,6 +1,6 @@
 //! The key `state_encryption`, with the generated backend and a resource that needs no provider.
 
-use inferadb_environment::terraform::region_backend;
+use inferadb_environment::terraform::{FLUX_FILE, PROVIDERS_FILE, region_backend};
 use serde_json::json;
 use terraform_driver::Kind;
 use terraform_driver::workspace::Install;
@@ -35,7 +35,7 @@ kms.create_alias(AliasName='alias/{bucket}', TargetKeyId=kms.create_key()['KeyMe
         tree.configure("trial", &json!({ "state_encryption": is_encrypted }));
         let main = "resource \"terraform_data\" \"this\" { input = \"planted-secret\" }\n";
         tree.write(&path, &format!("{header}\n{main}"));
-        for file in ["providers_override.tf", "flux.tf", "flux_override.tf"] {
+        for file in [PROVIDERS_FILE, FLUX_FILE, "flux_override.tf"] {
             tree.write(&format!("terraform/{ROOT}/{file}"), header);
         }
         tree.use_backend("trial", ROOT).await;

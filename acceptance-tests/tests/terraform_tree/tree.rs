@@ -5,7 +5,7 @@ use std::ops::{Deref, DerefMut};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use inferadb_environment::terraform::FLUX_FILE;
+use inferadb_environment::terraform::{FLUX_FILE, PROVIDERS_FILE};
 use ipnet::Ipv4Net;
 use sandbox::Object;
 use sandbox::{Sandbox, SandboxConfig};
@@ -392,7 +392,7 @@ fn is_users(name: &str) -> bool {
     ]
     .iter()
     .any(|start| name.starts_with(start))
-        || (parts.iter().any(|part| name.contains(part)) && name != "providers_override.tf")
+        || (parts.iter().any(|part| name.contains(part)) && name != PROVIDERS_FILE)
 }
 
 /// Copies a directory without the files of the user.

@@ -223,10 +223,14 @@ impl Environment {
             .iter()
             .filter_map(|(region, current)| {
                 self.values["regions"].get(region)?;
-                let environment = (self.name(), self.settings());
-                let refusal = changes::refusal(current, &self.values, region, environment)?;
-                Some((region.as_str(), refusal))
+                Some((region.as_str(), self.refusal(current, region)?))
             })
+    }
+
+    /// Returns why a region cannot get from `current` to the values of the file.
+    pub(crate) fn refusal(&self, current: &DeployedValues, region: &str) -> Option<String> {
+        let environment = (self.name(), self.settings());
+        changes::refusal(current, &self.values, region, environment)
     }
 
     /// Fails if a key has changed in a way that its declaration does not allow, if the database's
@@ -259,9 +263,7 @@ impl Environment {
     fn taken_back(&self, region: &str) -> Option<DeployedValues> {
         let current = self.deployed.applied.get(region)?;
         let next = current.taken_back(&self.values, region);
-        let environment = (self.name(), self.settings());
-        let refusal = changes::refusal(&next, &self.values, region, environment);
-        refusal.is_none().then_some(next)
+        self.refusal(&next, region).is_none().then_some(next)
     }
 
     /// A risk that a region already takes must not hold back a repair or an upgrade.

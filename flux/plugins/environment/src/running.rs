@@ -7,7 +7,7 @@ use std::path::Path;
 use inferadb_fleet::repository::tree::Tree;
 use serde_json::{Map, Value as Json};
 
-use crate::changes::{self, DeployedValues, KeyChange};
+use crate::changes::{DeployedValues, KeyChange};
 use crate::deployed::{self, applied_file};
 use crate::environment::{Environment, file_of};
 use crate::error::Result;
@@ -104,8 +104,7 @@ impl Environment {
         let earlier = earlier
             .get(&region.name)
             .filter(|_| self.syncs_revision_in(before, region));
-        let own = (self.name(), self.settings());
-        Ok(earlier.and_then(|it| changes::refusal(it, &self.values, &region.name, own)))
+        Ok(earlier.and_then(|it| self.refusal(it, &region.name)))
     }
 
     /// Returns whether the cluster's folder in a tree waits for Terraform.

@@ -36,7 +36,7 @@ pub const REPAIR_OVERRIDE: (&str, &str) = (
 
 /// The file with the versions of a root's providers. A module can only have one ordinary block
 /// `required_providers`, which is left to the user. Terraform merges an override file into it.
-pub(crate) const PROVIDERS_FILE: &str = "providers_override.tf";
+pub const PROVIDERS_FILE: &str = "providers_override.tf";
 
 /// The file with which a user gives a region's root another backend.
 pub const BACKEND_OVERRIDE: &str = "backend_override.tf";
