@@ -13,6 +13,8 @@ pub(super) struct Change {
     pub(super) kind: ChangeKind,
     /// The ID of what applies the object, or applied it before.
     pub(super) applier: String,
+    /// Whether it is a Kustomization whose objects are all known, so that each has its own change.
+    pub(super) has_known_objects: bool,
     /// Why an object that is still in the repository is deleted, or why its change is rejected.
     pub(super) cause: Option<String>,
     /// A unified diff. Empty for objects that are no longer applied.

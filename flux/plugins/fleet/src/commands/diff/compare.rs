@@ -279,6 +279,7 @@ impl Comparison<'_> {
             }
             let applier = new.or(old).map_or_default(|applied| applied.applier.id());
             changes.objects.push(Change {
+                has_known_objects: before.knows_objects_of(&key),
                 key,
                 kind,
                 applier,

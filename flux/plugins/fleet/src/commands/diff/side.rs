@@ -202,6 +202,13 @@ impl<'c> Side<'c> {
         }
     }
 
+    /// Whether an object is a Kustomization whose objects are all known.
+    pub(super) fn knows_objects_of(&self, key: &Key) -> bool {
+        let mut appliers = self.appliers.values();
+        key.id.kind == "Kustomization"
+            && appliers.any(|applier| applier.is_complete() && self.key_of(applier) == *key)
+    }
+
     /// Returns the version of an object that an applier contains.
     pub(super) fn version_of(&self, key: &Key, applier: &str) -> Option<AppliedObject<'c>> {
         let duplicates = self

@@ -160,8 +160,8 @@ impl ObjectChanges {
             .clusters
             .iter()
             .filter_map(|it| it["objects"].as_array());
-        // The objects that a Kustomization prunes are listed themselves.
-        let objects = objects.flatten().filter(|it| it["kind"] != "Kustomization");
+        // The objects that such a Kustomization prunes are listed themselves.
+        let objects = objects.flatten().filter(|it| it["hasKnownObjects"] != true);
         let at_risk = objects.filter(|it| it["mayLoseData"] != false);
         at_risk.map(|object| {
             let parts = ["namespace", "name"].map(|key| object[key].as_str().unwrap_or_default());

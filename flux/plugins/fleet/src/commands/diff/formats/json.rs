@@ -54,6 +54,7 @@ fn change(change: &Change) -> Value {
         "appliedBy": change.applier,
         "deletes": change.kind.deletes(),
         "mayLoseData": change.kind.may_lose_data(),
+        "hasKnownObjects": change.has_known_objects,
         "details": change.details(str::to_owned, str::to_owned),
         "diff": change.diff,
     })

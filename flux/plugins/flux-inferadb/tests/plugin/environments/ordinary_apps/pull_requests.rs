@@ -70,6 +70,34 @@ fn removing_a_region_of_an_app_deletes_its_data() {
 
 #[test]
 #[ignore = "needs kustomize"]
+fn removing_a_kustomization_of_another_repository_may_delete_data() {
+    let user = shop("");
+    let objects = "\
+apiVersion: source.toolkit.fluxcd.io/v1
+kind: GitRepository
+metadata: { name: search, namespace: shop }
+spec: { interval: 1h, url: https://git.example.com/search }
+---
+apiVersion: kustomize.toolkit.fluxcd.io/v1
+kind: Kustomization
+metadata: { name: search, namespace: shop }
+spec: { interval: 1h, prune: true, sourceRef: { kind: GitRepository, name: search } }
+";
+    user.repo.write("apps/qa/shop/search.yaml", objects);
+    let list = "apps/qa/shop/kustomization.yaml";
+    user.edit(list, "resources:\n", "resources:\n  - search.yaml\n");
+    user.repo.commit();
+    user.edit(list, "  - search.yaml\n", "");
+    user.repo.remove("apps/qa/shop/search.yaml");
+    let report = failed_check(&user);
+    assert!(
+        report.contains("`Accept-Data-Loss: shop/search`"),
+        "{report}"
+    );
+}
+
+#[test]
+#[ignore = "needs kustomize"]
 fn removing_a_canary_must_leave_pods() {
     let user = shop("--canary");
     user.repo.commit();
