@@ -158,12 +158,14 @@ impl Parts {
 
     /// Returns the folders `with-CONDITION` below others. Those with fewer conditions come first.
     fn below(&self, release: &Tree, parents: &[String]) -> Vec<String> {
-        let children = parents.iter().flat_map(|parent| {
+        let mut children = Vec::new();
+        for parent in parents {
+            let folders = release.folders_in(parent).into_iter();
+            let present: Vec<&str> = folders.filter_map(|it| it.strip_prefix("with-")).collect();
             let conditions = self.conditions.iter();
-            conditions.map(move |name| format!("{parent}/with-{name}"))
-        });
-        let mut children: Vec<String> =
-            children.filter(|child| release.has_folder(child)).collect();
+            let conditions = conditions.filter(|name| present.contains(&name.as_str()));
+            children.extend(conditions.map(|name| format!("{parent}/with-{name}")));
+        }
         if !children.is_empty() {
             children.extend(self.below(release, &children));
         }

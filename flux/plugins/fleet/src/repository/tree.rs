@@ -409,6 +409,15 @@ impl Tree {
         !below.is_empty() && !self.excludes_folder(path)
     }
 
+    /// Returns the names of the folders in a folder, also of those that a pattern excludes.
+    pub fn folders_in(&self, folder: &str) -> BTreeSet<&str> {
+        let paths = self.below(folder).iter().filter_map(|file| {
+            let path = file.path().strip_prefix(folder)?;
+            path.trim_prefix('/').split_once('/')
+        });
+        paths.map(|(name, _)| name).collect()
+    }
+
     /// Returns the paths of all files below a folder, in the order of a directory walk.
     pub fn files_below(&self, folder: &str) -> Vec<&str> {
         self.walk_order(self.below(folder).iter())
