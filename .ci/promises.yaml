@@ -16,11 +16,18 @@ The first contact with an account only reads:
   - aws::policies::follows_the_rules_of_aws
 
 No viewer of a cloud reads a cluster's keys:
+  - a_production_leaks_no_key_while_its_nodes_boot::digitalocean
   - a_production_leaks_no_key_while_its_nodes_boot::gcp
 
 One apply deploys the platform and an app, and no revision deletes an unnamed volume:
   - one_apply_deploys_the_platform_and_an_app
   - a_folder_reaches_the_cluster_with_its_apply_and_loses_no_data
+
+Plain Terraform deploys an environment:
+  - an_ordinary_change_needs_one_merge_and_no_commit
+  - a_root_takes_the_users_terraform
+  - a_new_repository_of_each_profile_is_valid
+  - each_key_reaches_an_object
 
 No apply replaces a generated key, or undoes a failover:
   - no_apply_replaces_a_generated_key_or_a_role
@@ -90,3 +97,4 @@ What users stored opens in every later release:
   - stored::states
   - stored::names
   - stored::decoding
+  - stored::upgrades::first_and_last

@@ -84,7 +84,7 @@ pub(super) const SUITES: &[Suite] = &[
     },
     Suite {
         name: "flux-alerts",
-        tier: Tier::Ci,
+        tier: Tier::All,
         description: "every alert, with promtool",
         content: Content::Check {
             needs: &["flux-observability", "kubectl"],
@@ -111,7 +111,7 @@ pub(super) const SUITES: &[Suite] = &[
     },
     Suite {
         name: "other-tools",
-        tier: Tier::Ci,
+        tier: Tier::All,
         description: "tests that need schemas, kubectl, GnuPG or similar tools",
         content: Content::RustTests,
     },

@@ -29,57 +29,89 @@ const COMMANDS: [&str; 5] = [
 /// The further commands for a repository on a cloud.
 const ON_CLOUD: [&str; 2] = ["bootstrap ENV --yes", "apply ENV --yes"];
 
+/// Every frozen format costs as much as the first, so CI leaves out those in between.
 #[test]
-#[ignore = "needs kustomize, charts, schemas"]
-fn production_on_digitalocean() {
-    let commands = [&ON_CLOUD[..], &["apply ENV nyc1 --repair --yes"]].concat();
-    assert_upgrades(PRODUCTION, &[], &commands);
+#[ignore = "exhaustive, needs kustomize, charts, schemas"]
+fn the_formats_in_between() {
+    let formats = stored::formats();
+    for name in [DEV, INFERADB, PRODUCTION, TRIAL] {
+        assert_upgrades(name, &formats[2..formats.len() - 1]);
+    }
 }
 
-#[test]
-#[ignore = "needs kustomize, charts, schemas"]
-fn inferadb_on_aws() {
-    let of_recovery = [
-        "failover ENV --to sfo1 --dry-run",
-        "restore ENV nyc1 --backup production-nyc1 --to latest --dry-run",
-    ];
-    let others = [
-        "backup list ENV",
-        "replicate ENV --dry-run",
-        "secrets list ENV",
-    ];
-    assert_upgrades(INFERADB, &of_recovery, &[&ON_CLOUD[..], &others].concat());
+/// The formats 1 and 2, and the newest one.
+mod first_and_last {
+    use super::{DEV, INFERADB, PRODUCTION, TRIAL, stored};
+
+    fn assert_upgrades(name: &str) {
+        let mut formats = stored::formats();
+        formats.drain(2..formats.len() - 1);
+        super::assert_upgrades(name, &formats);
+    }
+
+    #[test]
+    #[ignore = "needs kustomize, charts, schemas"]
+    fn production_on_digitalocean() {
+        assert_upgrades(PRODUCTION);
+    }
+
+    #[test]
+    #[ignore = "needs kustomize, charts, schemas"]
+    fn inferadb_on_aws() {
+        assert_upgrades(INFERADB);
+    }
+
+    #[test]
+    #[ignore = "needs kustomize, charts, schemas"]
+    fn trial_on_gcp() {
+        assert_upgrades(TRIAL);
+    }
+
+    #[test]
+    #[ignore = "needs kustomize, charts, schemas"]
+    fn dev_on_docker() {
+        assert_upgrades(DEV);
+    }
 }
 
-#[test]
-#[ignore = "needs kustomize, charts, schemas"]
-fn trial_on_gcp() {
-    assert_upgrades(TRIAL, &[], &ON_CLOUD);
+/// Returns the further commands for a repository. Like `status`, the first must also work without
+/// an upgrade, and without the pinned release.
+fn commands_of(name: &str) -> (Vec<&str>, Vec<&str>) {
+    let on_cloud = |more: &[&'static str]| [&ON_CLOUD, more].concat();
+    match name {
+        PRODUCTION => (vec![], on_cloud(&["apply ENV nyc1 --repair --yes"])),
+        INFERADB => (
+            vec![
+                "failover ENV --to sfo1 --dry-run",
+                "restore ENV nyc1 --backup production-nyc1 --to latest --dry-run",
+            ],
+            on_cloud(&[
+                "backup list ENV",
+                "replicate ENV --dry-run",
+                "secrets list ENV",
+            ]),
+        ),
+        TRIAL => (vec![], on_cloud(&[])),
+        _ => (vec![], vec![]),
+    }
 }
 
-#[test]
-#[ignore = "needs kustomize, charts, schemas"]
-fn dev_on_docker() {
-    assert_upgrades(DEV, &[], &[]);
-}
-
-/// Like `status`, the commands `of_recovery` must also work without an upgrade, and without the
-/// pinned release.
-fn assert_upgrades(name: &str, of_recovery: &[&str], others: &[&str]) {
+fn assert_upgrades(name: &str, formats: &[stored::Format]) {
+    let (of_recovery, others) = commands_of(name);
     let text = fs::read_to_string(stored::folder().join(DIFFERENCES)).unwrap();
     let reviewed: BTreeMap<String, BTreeSet<String>> = serde_saphyr::from_str(&text).unwrap();
-    for format in stored::formats() {
-        let (id, folder) = (format!("{}/{name}", format.name), folder_of(&format, name));
+    for format in formats {
+        let (id, folder) = (format!("{}/{name}", format.name), folder_of(format, name));
         println!("{id}");
         let frozen = archive::read(&folder.join("files.txt"));
         let checkout = Checkout::new(&frozen);
-        assert_reach_credentials(&checkout, &[&["status ENV"], of_recovery].concat());
+        assert_reach_credentials(&checkout, &[&["status ENV"], &*of_recovery].concat());
 
         assert_needs_credentials("upgrade", &checkout.upgrade());
         let plan = checkout.run("plan ENV --offline --output json");
         assert_eq!(plan.code, 0, "{}{}", plan.out, plan.err);
         checkout.push();
-        assert_reach_credentials(&checkout, &[&COMMANDS, of_recovery, others].concat());
+        assert_reach_credentials(&checkout, &[&COMMANDS, &*of_recovery, &others].concat());
 
         for region in checkout.deployed_regions() {
             checkout.deploy(&region);
