@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use serde_json::{Value as Json, json};
+use serde_json::Value as Json;
 use test_support::repository;
 
 use crate::apps::{SERVICES, find, list, table};
