@@ -6,6 +6,7 @@ use terraform_driver::Kind;
 
 use super::live::config_map;
 use super::revisions::Fleet;
+use super::stored::assert_names_stay;
 use crate::harness::leaks::assert_files_are_free_of;
 
 const STORES: &str = r#"resource "inferadb_fdb_backup" "demo" {
@@ -29,7 +30,7 @@ fn configure(fleet: &Fleet, role: &str, readable: &str) {
     fleet.configure("hello", &extra);
 }
 
-async fn secret(fleet: &Fleet, name: &str, key: &str) -> String {
+pub(super) async fn secret(fleet: &Fleet, name: &str, key: &str) -> String {
     let command =
         format!("-n shop get secret {name} -o go-template={{{{.data.{key}|base64decode}}}}");
     fleet.live.kubectl(&command).await
@@ -49,17 +50,24 @@ fn grants(fleet: &Fleet) -> Vec<String> {
     grants
 }
 
-#[acceptance(digitalocean, needs = "flux-live, flux-installer, schemas, unzip")]
-async fn no_apply_replaces_a_generated_key_or_a_role(kind: Kind) {
-    let mut fleet = Fleet::start(kind).await;
+/// Returns a fleet with each kind of key, before its first apply.
+pub(super) async fn with_keys(kind: Kind) -> Fleet {
+    let fleet = Fleet::start(kind).await;
     fleet.workspace.write("stores.tf", STORES).unwrap();
     fleet.merge(
         "clusters/a/role.yaml",
         &config_map("default", "role", "${ROLE}"),
     );
     configure(&fleet, "standby", "");
+    fleet
+}
+
+#[acceptance(digitalocean, needs = "flux-live, flux-installer, schemas, unzip")]
+async fn no_apply_replaces_a_generated_key_or_a_role(kind: Kind) {
+    let mut fleet = with_keys(kind).await;
     fleet.plan().await.has_changes();
     fleet.workspace.apply_plan().await.unwrap().succeeds();
+    assert_names_stay(&fleet).await;
     fleet.plan().await.is_empty_plan();
     let master = secret(&fleet, "env", "MASTER").await;
     let access = secret(&fleet, "bucket", "secret").await;

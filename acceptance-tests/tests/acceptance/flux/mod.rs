@@ -2,6 +2,7 @@
 //!
 //! The cloud and the Talos nodes are simulated. `live` connects them to the real programs.
 
+mod freeze;
 #[path = "../../terraform_tree/hashicorp/mod.rs"]
 mod hashicorp;
 mod keys;
@@ -9,3 +10,4 @@ pub(crate) mod live;
 mod pipeline;
 mod platform;
 mod revisions;
+mod stored;

@@ -4,10 +4,9 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::fs;
 use std::net::Ipv4Addr;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use clouds::ProviderType;
-use sandbox::cli_config::ADDRESS;
 use sandbox::nodes::{Content, HardDisk, Hardware, Machine};
 use serde_json::Value as Json;
 use terraform_driver::{Kind, Workspace};
@@ -81,26 +80,6 @@ impl Deployment {
     /// Returns the directory with the inventory of existing machines.
     pub(super) fn inventory(&self) -> PathBuf {
         self.workspace.path().join("inventory")
-    }
-
-    /// Lets later commands run the provider in this folder.
-    pub(super) fn use_provider_in(&mut self, programs: &Path) {
-        let file = self.workspace.path().join("other-provider.tfrc");
-        let overrides = format!(
-            "dev_overrides {{\n\"{ADDRESS}\" = \"{}\"\n}}",
-            programs.display()
-        );
-        fs::write(
-            &file,
-            format!("provider_installation {{\n{overrides}\n}}\n"),
-        )
-        .unwrap();
-        self.workspace
-            .set("TF_CLI_CONFIG_FILE", file.to_str().unwrap());
-    }
-
-    pub(super) fn use_todays_provider(&mut self) {
-        self.workspace.unset("TF_CLI_CONFIG_FILE");
     }
 
     /// Creates the resources of [`Stage::Frozen`].

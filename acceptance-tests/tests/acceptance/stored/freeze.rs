@@ -57,14 +57,14 @@ async fn freeze_and_take_over(kind: Kind, cloud: ProviderType) {
     // sandboxes take the first free number, so each cloud gets one of the last.
     let number = NUMBERS - 1 - cloud as u8;
     let mut deployment = Deployment::start(kind, cloud, Some(number)).await;
-    deployment.use_provider_in(&programs);
+    deployment.workspace.use_provider_in(&programs).unwrap();
     deployment.create().await;
     deployment.workspace.plan().await.unwrap().is_empty_plan();
     deployment.workspace.run(&["fmt"]).await.unwrap().succeeds();
     state_files::freeze(&deployment, &format).await;
     Records::of(&deployment).await.freeze(&format, cloud);
 
-    deployment.use_todays_provider();
+    deployment.workspace.use_todays_provider();
     take_over(&deployment).await;
 }
 

@@ -10,7 +10,8 @@
 //! | `names` | gives its objects, tags and files the frozen names |
 //! | `decoding` | finds frozen records in a cloud, and loses nothing of them |
 //!
-//! `reviewed` has the differences that are intended.
+//! `reviewed` has the differences that are intended. `inferadb_flux` needs a real API server, so
+//! its tests are in `flux::stored`.
 
 mod decoding;
 mod deployment;

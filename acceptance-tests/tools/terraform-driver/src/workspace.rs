@@ -98,6 +98,25 @@ impl Workspace {
         self.environment.retain(|(other, _)| other != name);
     }
 
+    /// Makes later commands run the provider in another folder, such as that of an earlier commit.
+    pub fn use_provider_in(&mut self, programs: &Path) -> Result<()> {
+        const FILE: &str = "other-provider.tfrc";
+        let (address, folder) = (cli_config::ADDRESS, programs.display());
+        let overrides = format!("dev_overrides {{\n\"{address}\" = \"{folder}\"\n}}");
+        self.write(
+            FILE,
+            &format!("provider_installation {{\n{overrides}\n}}\n"),
+        )?;
+        let file = self.path().join(FILE);
+        self.set("TF_CLI_CONFIG_FILE", file.display().to_string());
+        Ok(())
+    }
+
+    /// Undoes [`Self::use_provider_in`].
+    pub fn use_todays_provider(&mut self) {
+        self.unset("TF_CLI_CONFIG_FILE");
+    }
+
     /// Writes a file of the configuration.
     pub fn write(&self, name: &str, text: &str) -> Result<()> {
         fs::write(self.path().join(name), text).map_err(Error::io(format!("write `{name}`")))

@@ -164,7 +164,7 @@ pub(crate) struct Private {
 mod tests {
     use super::*;
 
-    /// No frozen state has this resource, because it needs a real API server.
+    /// The frozen states have this resource only since format 6.
     #[test]
     fn reads_the_private_state_of_format_4() {
         let stored = serde_json::json!({

@@ -101,6 +101,11 @@ END
       --email ops@example.com --admin-cidrs 203.0.113.7/32 --domain example.test --components monitoring --ci github
     create shop --host shop.example.test
     add_external_secret apps/trial/shop apps_shop_web
+    if has --egress; then
+      create billing --host billing.example.test --egress api.example.com
+      init trial --set vault.url=https://vault.example.com:8200 --set apps.billing.vault=true \
+        --set 'apps.billing.follows={image: ghcr.io/stefanprodan/podinfo, semver: ">=6.0.0"}'
+    fi
     ;;
   dev-on-docker)
     new dev --components monitoring
