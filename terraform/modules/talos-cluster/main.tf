@@ -11,24 +11,43 @@ locals {
     for key in sort([for name, pool in module.nodes.worker_pools : format("%04d %s", pool.order, name)]) : split(" ", key)[1]
   ]
 
-  node_objects = concat(
-    [{ path = "control_plane", given = var.control_plane, typed = module.nodes.control_plane }],
-    [for name, pool in module.nodes.worker_pools : { path = "worker_pools.${name}", given = var.worker_pools[name], typed = pool }],
-    [
-      for pair in setproduct(keys(var.worker_pools), ["autoscaling", "spot"]) : {
-        path  = "worker_pools.${pair[0]}.${pair[1]}"
-        given = var.worker_pools[pair[0]][pair[1]]
-        typed = module.nodes.worker_pools[pair[0]][pair[1]]
-      } if module.nodes.worker_pools[pair[0]][pair[1]] != null
-    ],
-  )
+  control_plane_keys = [
+    # BEGIN control_plane_keys, which `make docs` derives from the provider
+    "config_patches",
+    "count",
+    "disk_size",
+    "disk_type",
+    "machine_type",
+    "zones",
+    # END control_plane_keys
+  ]
 
-  unknown_key_errors = flatten([
-    for it in local.node_objects : [
-      for key in keys(it.given) : "`${it.path}` has the unknown key `${key}`. It only takes the keys `${join("`, `", keys(it.typed))}`."
-      if !contains(keys(it.typed), key)
-    ]
-  ])
+  worker_pool_keys = [
+    "order",
+    # BEGIN worker_pool_keys, which `make docs` derives from the provider
+    "annotations",
+    "autoscaling",
+    "autoscaling.max",
+    "autoscaling.min",
+    "config_patches",
+    "count",
+    "disk_size",
+    "disk_type",
+    "extensions",
+    "labels",
+    "machine_type",
+    "max_surge",
+    "max_unavailable",
+    "schematic_id",
+    "spot",
+    "spot.instance_types",
+    "spot.max_price",
+    "spot.on_demand_base",
+    "taints",
+    "talos_version",
+    "zones",
+    # END worker_pool_keys
+  ]
 }
 
 resource "inferadb_cluster" "this" {
@@ -230,11 +249,4 @@ resource "inferadb_cluster" "this" {
     }
   }
   # END attributes
-
-  lifecycle {
-    precondition {
-      condition     = length(local.unknown_key_errors) == 0
-      error_message = join("\n", local.unknown_key_errors)
-    }
-  }
 }

@@ -54,16 +54,56 @@ variable "kubernetes_version" {
 
 # The types of these two are in nodes/variables.tf.
 variable "control_plane" {
-  description = "Control-plane nodes, with the keys of [the block `control_plane`](../../../docs/resources/cluster.md#nested-schema-for-control_plane). `count` is 1, 3, 5 or 7, and defaults to 3. `machine_type` defaults to `medium`."
+  description = "Control-plane nodes, with the keys of [the block `control_plane`](../../../docs/resources/cluster.md#nested-schema-for-control_plane), except `machine` and `config_patches_wo`. `count` is 1, 3, 5 or 7, and defaults to 3. `machine_type` defaults to `medium`."
   type        = any
   default     = {}
+
+  validation {
+    condition     = try(length(setsubtract(keys(var.control_plane), local.control_plane_keys)) == 0, false)
+    error_message = "`control_plane` must be an object, and only takes the keys `${join("`, `", local.control_plane_keys)}`.${try(join("", formatlist(" `%s` is unknown.", setsubtract(keys(var.control_plane), local.control_plane_keys))), "")}"
+  }
+
+  validation {
+    condition     = try(var.control_plane.count, null) == null || try(contains([1, 3, 5, 7], tonumber(var.control_plane.count)), false)
+    error_message = "`control_plane.count` must be 1, 3, 5 or 7, because etcd needs a majority of members."
+  }
 }
 
 variable "worker_pools" {
-  description = "Worker pools by name, with the keys of [the block `worker_pool`](../../../docs/resources/cluster.md#nested-schema-for-worker_pool). `machine_type` defaults to `medium`. Nodes have the label `inferadb.com/pool=NAME`. With `spot` or `autoscaling`, they are not in the output `nodes`. Pools are sorted by the key `order`, then by name. Give new pools a higher `order`, so that the plan does not show existing pools as changed."
+  description = "Worker pools by name, with the keys of [the block `worker_pool`](../../../docs/resources/cluster.md#nested-schema-for-worker_pool), except `name`, `installer`, `machine` and `config_patches_wo`. `machine_type` defaults to `medium`. Nodes have the label `inferadb.com/pool=NAME`. With `spot` or `autoscaling`, they are not in the output `nodes`. Pools are sorted by the key `order`, then by name. Give new pools a higher `order`, so that the plan does not show existing pools as changed."
   type        = any
   default = {
     general = { count = 3 }
+  }
+
+  validation {
+    condition     = try(length(setsubtract(flatten([for pool in values(var.worker_pools) : [keys(pool), [for block in ["autoscaling", "spot"] : formatlist("${block}.%s", try(keys(pool[block]), []))]]]), local.worker_pool_keys)) == 0, false)
+    error_message = "Each of `worker_pools` must be an object, and only takes the keys `${join("`, `", sort(local.worker_pool_keys))}`.${try(join("", formatlist(" `%s` is unknown.", setsubtract(flatten([for pool in values(var.worker_pools) : [keys(pool), [for block in ["autoscaling", "spot"] : formatlist("${block}.%s", try(keys(pool[block]), []))]]]), local.worker_pool_keys))), "")}"
+  }
+
+  validation {
+    condition     = try(alltrue([for name in keys(var.worker_pools) : can(regex("^[a-z0-9]([a-z0-9-]{0,30}[a-z0-9])?$", name))]), true)
+    error_message = "The names of `worker_pools` must have 1 to 32 lowercase letters, digits and hyphens, and start and end with a letter or digit."
+  }
+
+  validation {
+    condition     = try(alltrue([for pool in var.worker_pools : try(pool.count, null) == null ? try(pool.autoscaling, null) != null : pool.count >= 0 && pool.count <= 1000 && pool.count % 1 == 0]), false)
+    error_message = "`count` must be a whole number from 0 to 1000. Only pools with `autoscaling` can omit it."
+  }
+
+  validation {
+    condition     = try(alltrue([for pool in var.worker_pools : try(pool.order, null) == null ? true : pool.order >= 0 && pool.order <= 1000 && pool.order % 1 == 0]), false)
+    error_message = "`order` must be a whole number from 0 to 1000."
+  }
+
+  validation {
+    condition     = try(alltrue([for pool in var.worker_pools : try(pool.disk_size, null) == null ? true : pool.disk_size >= 11 && pool.disk_size <= 16384]), false)
+    error_message = "`disk_size` must be 11 to 16384 GiB."
+  }
+
+  validation {
+    condition     = try(alltrue([for pool in var.worker_pools : try(pool.taints, null) == null ? true : alltrue([for taint in pool.taints : can(regex("^[^:=]+(=[^:=]*)?:(NoSchedule|PreferNoSchedule|NoExecute)$", taint))])]), false)
+    error_message = "`taints` must be a list of `KEY=VALUE:EFFECT` or `KEY:EFFECT`. `EFFECT` is `NoSchedule`, `PreferNoSchedule` or `NoExecute`."
   }
 }
 

@@ -54,12 +54,27 @@ fn derive(module: &str, resource: &str, blocks: &[(&str, &str)]) {
         let path = format!("terraform/modules/{module}/nodes/variables.tf");
         let types = with_section(&read(&path), name, &fields(name, &rest));
         assert_up_to_date(&path, &types);
+        main = with_section(&main, &format!("{name}_keys"), &key_list(&rest, body));
     }
     let rest = without(&schema, by_hand);
     main = with_section(&main, TOP_LEVEL, &assignments(&rest, "var"));
     let variables = with_section(&variables, TOP_LEVEL, &declarations(&rest));
     assert_up_to_date(&paths[0], &main);
     assert_up_to_date(&paths[1], &variables);
+}
+
+/// Returns the keys that a variable takes for a block, as the lines of a list.
+fn key_list(rest: &Block, by_hand: &Body) -> String {
+    let by_hand = by_hand.attributes().map(|it| it.key.as_str().to_owned());
+    // A pool's name is its key in the map, and a write-only value needs a variable of its own.
+    let by_hand = by_hand.filter(|key| key != "name" && !key.ends_with("_wo"));
+    let mut keys: BTreeSet<String> = by_hand.chain(rest.attributes.keys().cloned()).collect();
+    for (name, nested) in &rest.blocks {
+        let inner = nested.block.attributes.keys();
+        keys.extend(inner.map(|key| format!("{name}.{key}")));
+        keys.insert(name.clone());
+    }
+    keys.iter().map(|key| format!("\"{key}\",\n")).collect()
 }
 
 /// Returns the name and the content of each block, also of a dynamic one.

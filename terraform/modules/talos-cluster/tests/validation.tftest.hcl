@@ -27,11 +27,7 @@ run "refuses_region_name_as_id" {
 
 run "refuses_even_control_plane" {
   command = plan
-  module {
-    source = "./nodes"
-  }
   variables {
-    worker_pools  = {}
     control_plane = { count = 2 }
   }
   expect_failures = [var.control_plane]
@@ -39,72 +35,48 @@ run "refuses_even_control_plane" {
 
 run "refuses_fractional_count" {
   command = plan
-  module {
-    source = "./nodes"
-  }
   variables {
-    control_plane = {}
-    worker_pools  = { general = { count = 1.5 } }
+    worker_pools = { general = { count = 1.5 } }
   }
   expect_failures = [var.worker_pools]
 }
 
 run "refuses_pool_without_size" {
   command = plan
-  module {
-    source = "./nodes"
-  }
   variables {
-    control_plane = {}
-    worker_pools  = { general = { spot = {} } }
+    worker_pools = { general = { spot = {} } }
   }
   expect_failures = [var.worker_pools]
 }
 
 run "refuses_taint_without_effect" {
   command = plan
-  module {
-    source = "./nodes"
-  }
   variables {
-    control_plane = {}
-    worker_pools  = { database = { count = 3, taints = ["dedicated=database"] } }
+    worker_pools = { database = { count = 3, taints = ["dedicated=database"] } }
   }
   expect_failures = [var.worker_pools]
 }
 
 run "refuses_invalid_pool_name" {
   command = plan
-  module {
-    source = "./nodes"
-  }
   variables {
-    control_plane = {}
-    worker_pools  = { General = { count = 1 } }
+    worker_pools = { General = { count = 1 } }
   }
   expect_failures = [var.worker_pools]
 }
 
 run "refuses_negative_order" {
   command = plan
-  module {
-    source = "./nodes"
-  }
   variables {
-    control_plane = {}
-    worker_pools  = { general = { count = 1, order = -1 } }
+    worker_pools = { general = { count = 1, order = -1 } }
   }
   expect_failures = [var.worker_pools]
 }
 
 run "refuses_small_disk" {
   command = plan
-  module {
-    source = "./nodes"
-  }
   variables {
-    control_plane = {}
-    worker_pools  = { general = { count = 1, disk_size = 5 } }
+    worker_pools = { general = { count = 1, disk_size = 5 } }
   }
   expect_failures = [var.worker_pools]
 }
@@ -114,7 +86,7 @@ run "refuses_misspelled_key_of_the_control_plane" {
   variables {
     control_plane = { cuont = 1 }
   }
-  expect_failures = [inferadb_cluster.this]
+  expect_failures = [var.control_plane]
 }
 
 run "refuses_misspelled_key_of_a_pool" {
@@ -122,7 +94,7 @@ run "refuses_misspelled_key_of_a_pool" {
   variables {
     worker_pools = { general = { count = 1, taint = ["dedicated:NoSchedule"] } }
   }
-  expect_failures = [inferadb_cluster.this]
+  expect_failures = [var.worker_pools]
 }
 
 run "refuses_misspelled_key_of_spot" {
@@ -130,7 +102,7 @@ run "refuses_misspelled_key_of_spot" {
   variables {
     worker_pools = { general = { count = 1, spot = { max_prize = "0.1" } } }
   }
-  expect_failures = [inferadb_cluster.this]
+  expect_failures = [var.worker_pools]
 }
 
 run "refuses_talos_version_without_v" {
