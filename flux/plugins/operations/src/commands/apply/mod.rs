@@ -119,7 +119,7 @@ async fn apply(args: &ApplyArgs, deployment: &Deployment) -> Result<Outcome> {
     checked.dns_warnings.iter().for_each(|it| print_warning(it));
     let health = Health::new(deployment, args);
     preconditions::check_agents(deployment, &running, &preview).await?;
-    let unfinished = Box::pin(preconditions::unfinished(&running, &preview)).await?;
+    let unfinished = Box::pin(preconditions::unfinished(&running, &preview, &steps)).await?;
     check_can_proceed(args, &running, &preview, &branch).await?;
     keys::confirm_viewers(&run).await?;
     retirements.iter().for_each(Retirement::show);

@@ -193,7 +193,7 @@ pub(super) async fn check_destroyed(deployment: &Deployment, steps: &[Step]) -> 
 pub(super) struct Unfinished<'a> {
     /// By cluster.
     pub(super) baselines: BTreeMap<String, Baseline>,
-    /// The preparations that must pass their checks before an earlier region changes.
+    /// The preparations that must pass their checks before another region changes.
     pub(super) preparations: Vec<(&'a Cluster, Baseline)>,
 }
 
@@ -203,7 +203,12 @@ pub(super) struct Unfinished<'a> {
 pub(super) async fn unfinished<'a>(
     clusters: &[&'a Cluster],
     preview: &Preview,
+    steps: &[Step],
 ) -> Result<Unfinished<'a>> {
+    let first = steps.iter().find_map(|step| match step {
+        Step::Change(region, _) => Some(region),
+        _ => None,
+    });
     let mut unfinished = Unfinished::default();
     for cluster in clusters {
         let ClusterFile {
@@ -218,11 +223,13 @@ pub(super) async fn unfinished<'a>(
         let follows_change = regions()
             .take_while(is_other)
             .any(RegionChanges::has_new_values);
+        // On a protected branch, the next run finds a standby's preparation merged, but not deployed.
+        let follows_step = first.is_some_and(|first| first != region);
         let next =
             format!("Nothing was changed. First run `flux inferadb apply {environment} {region}`.");
         match health::unfinished(cluster).await {
             // All regions are prepared before the first one changes, so this order is normal.
-            Ok(Some(baseline)) if follows_change && baseline.is_preparation => {
+            Ok(Some(baseline)) if (follows_change || follows_step) && baseline.is_preparation => {
                 unfinished.preparations.push((cluster, baseline));
             }
             Ok(Some(_)) if follows_change => {
