@@ -269,6 +269,8 @@ fn while_the_public_name_changes_each_route_serves_both() {
     let deployed = "environments/qa.applied/fra1.yaml";
     let overlap = "overlap: { dns_record: [authz] }\n";
     user.repo.write(deployed, &(user.read(deployed) + overlap));
+    // `init` starts from the committed values.
+    user.repo.commit();
     user.init("qa");
     user.validates();
 

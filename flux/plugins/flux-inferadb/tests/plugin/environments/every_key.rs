@@ -292,7 +292,9 @@ fn assert_waits_or_is_refused(key: &Key, (before, environment): (&Environment, &
             forced.force(&region.name);
         }
         let fixed = [before, &forced].map(|it| lines_of_roots(it, "FIXED_"));
-        let is_fixed = fixed[0].iter().any(|line| !fixed[1].contains(line));
+        // Several regions can have the same line.
+        let count = |lines: &[String], line| lines.iter().filter(|it| *it == line).count();
+        let is_fixed = (fixed[0].iter()).any(|it| count(&fixed[0], it) > count(&fixed[1], it));
         let may_grow = matches!(declared, Some(Change::Upwards(_)));
         assert!(
             is_fixed || may_grow,
