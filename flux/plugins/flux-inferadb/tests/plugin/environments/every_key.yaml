@@ -13,7 +13,9 @@ values:
   alerts.email.from: [{ .: a@example.org }]
   alerts.email.to: [{ .: b@example.org }]
   state_encryption: [{ .: true, ci.tool: tofu }]
-  ca_certificates: [{ .: "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n" }]
+  ca_certificates: &certificate [{ .: "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n" }]
+  vault.url: [{ .: "https://vault.example.org" }]
+  vault.certificate_authority: *certificate
   delegations: [{ .: { dev.example.com: [ns.example.net] } }]
   oidc.issuer_url: [{ .: "https://login.example.org" }]
   etcd_snapshots: [{ .: { bucket: idb-111111111111-qa-etcd, region: eu-west-1 } }]
@@ -43,6 +45,8 @@ exceptions:
     # Another home or cloud needs other values for most keys.
     - home
     - regions.*.cloud
+    # Production follows no tags.
+    - apps.*.follows
   digitalocean:
     # These exist only with the home `aws`.
     - ci.deploy
